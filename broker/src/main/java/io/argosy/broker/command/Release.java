@@ -25,20 +25,20 @@ public record Release(long timestampMillis, Cause cause, PublishBatch messages) 
     public sealed interface Cause {
 
         private byte part() {
-            return this instanceof Due ? DELIVER : this instanceof Burial ? BURY : TOGETHER;
+            return this instanceof Due ? DELIVER : this instanceof Settled ? BURY : TOGETHER;
         }
 
         private byte[] encode() {
             if (this instanceof Due due) {
                 return due.subject();
             }
-            return this instanceof Burial burial ? burial.subject() : ((Together) this).subject();
+            return this instanceof Settled settled ? settled.subject() : ((Together) this).subject();
         }
 
         private static Cause decode(byte part, ByteBuffer subject) {
             return switch (part) {
                 case DELIVER -> Due.of(subject);
-                case BURY -> Burial.of(subject);
+                case BURY -> Settled.of(subject);
                 case TOGETHER -> Together.of(subject);
                 default -> throw new IllegalArgumentException("RELEASE command with parts that are not known");
             };
@@ -71,11 +71,12 @@ public record Release(long timestampMillis, Cause cause, PublishBatch messages) 
     }
 
     /**
-     * A consumer group is done with a message without having acknowledged it; holds if the lease with the nonce stands.
+     * A consumer group is done with a message: it becomes a dead letter, or is acknowledged {@link Together} with what
+     * was made of it. Holds if the lease with the nonce stands.
      *
      * @param topicId where the message is
      */
-    public record Burial(String group, int topicId, int queueId, long offset, long nonce) implements Cause {
+    public record Settled(String group, int topicId, int queueId, long offset, long nonce) implements Cause {
 
         private byte[] subject() {
             byte[] name = Texts.encode(group);
@@ -88,8 +89,8 @@ public record Release(long timestampMillis, Cause cause, PublishBatch messages) 
                     .array();
         }
 
-        private static Burial of(ByteBuffer subject) {
-            return new Burial(
+        private static Settled of(ByteBuffer subject) {
+            return new Settled(
                     Texts.get(subject), subject.getInt(), subject.getInt(), subject.getLong(), subject.getLong());
         }
     }
@@ -103,7 +104,7 @@ public record Release(long timestampMillis, Cause cause, PublishBatch messages) 
      *
      * @param settled messages of consumer groups, each with its lease
      */
-    public record Together(List<Place> places, List<Burial> settled) implements Cause {
+    public record Together(List<Place> places, List<Settled> settled) implements Cause {
 
         private static final int PLACE_BYTES = 10;
 
@@ -113,7 +114,7 @@ public record Release(long timestampMillis, Cause cause, PublishBatch messages) 
         }
 
         private byte[] subject() {
-            List<byte[]> inputs = settled.stream().map(Burial::subject).toList();
+            List<byte[]> inputs = settled.stream().map(Settled::subject).toList();
             int inputBytes = inputs.stream().mapToInt(input -> input.length).sum();
             ByteBuffer subject = ByteBuffer.allocate(2 + PLACE_BYTES * places.size() + inputBytes);
             subject.putShort((short) places.size());
@@ -129,9 +130,9 @@ public record Release(long timestampMillis, Cause cause, PublishBatch messages) 
             for (int left = subject.getShort() & 0xffff; left > 0; left--) {
                 places.add(new Place(subject.getInt(), subject.getInt(), subject.getShort() & 0xffff));
             }
-            List<Burial> settled = new ArrayList<>();
+            List<Settled> settled = new ArrayList<>();
             while (subject.hasRemaining()) {
-                settled.add(Burial.of(subject));
+                settled.add(Settled.of(subject));
             }
             return new Together(places, settled);
         }

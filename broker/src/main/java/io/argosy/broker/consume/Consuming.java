@@ -19,12 +19,12 @@ import io.argosy.broker.leader.WorkingMemory;
 import io.argosy.broker.leases.AbsentFilter;
 import io.argosy.broker.leases.ChangeProposer;
 import io.argosy.broker.leases.ConsumeConfig;
-import io.argosy.broker.leases.Deliveries;
 import io.argosy.broker.leases.EventLoop;
 import io.argosy.broker.leases.GroupPolicies;
 import io.argosy.broker.leases.KeptMessages;
 import io.argosy.broker.leases.Leases;
 import io.argosy.broker.leases.LiveTerm;
+import io.argosy.broker.leases.QueueMessages;
 import io.argosy.broker.leases.Scout;
 import io.argosy.broker.letters.Burying;
 import io.argosy.broker.letters.DeadLetterCalls;
@@ -110,7 +110,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
     private final Parts parts;
     private final int brokerGroup;
     private final ConsumeConfig config;
-    private final Deliveries deliveries;
+    private final QueueMessages queueMessages;
     private final EventLoop loop;
     private final ChangeProposer proposer;
     private final LiveTerm term;
@@ -133,11 +133,11 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         return parts.usersNamed().getAsBoolean() ? caller.client() : caller.clientId();
     }
 
-    Consuming(Parts parts, ConsumeConfig config, Deliveries deliveries, EventLoop loop) {
+    Consuming(Parts parts, ConsumeConfig config, QueueMessages queueMessages, EventLoop loop) {
         this.parts = parts;
         this.brokerGroup = HandleOrigin.mark(parts.encoder().storeHost());
         this.config = config;
-        this.deliveries = deliveries;
+        this.queueMessages = queueMessages;
         this.loop = loop;
         this.proposer = new ChangeProposer(parts.proposals(), loop, parts.clock());
         this.policies = new GroupPolicies(parts.applied(), parts.attempts().end(), parts.filtersKept());
@@ -149,7 +149,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
                 parts.clock(),
                 config,
                 parts.applied(),
-                deliveries,
+                queueMessages,
                 proposer,
                 parts.workers(),
                 parts.liveness(),
@@ -163,8 +163,8 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
                 loop,
                 parts.workers(),
                 parts.clock(),
-                deliveries,
-                new Scout(deliveries, parts.workers()),
+                queueMessages,
+                new Scout(queueMessages, parts.workers()),
                 policies,
                 parts.applied(),
                 parts.topics(),
@@ -206,7 +206,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
      */
     public static Consuming start(
             Parts parts, ConsumeConfig config, QueueIndex index, QueueReader reader, EventLoop loop) {
-        Consuming consuming = new Consuming(parts, config, Deliveries.of(index, reader), loop);
+        Consuming consuming = new Consuming(parts, config, QueueMessages.of(index, reader), loop);
         index.onAdvance(consuming::advanced);
         loop.start();
         return consuming;
@@ -520,8 +520,8 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         return brokerGroup;
     }
 
-    Deliveries deliveries() {
-        return deliveries;
+    QueueMessages queueMessages() {
+        return queueMessages;
     }
 
     ChangeProposer proposer() {

@@ -95,8 +95,8 @@ record InputClaims(Consuming consuming) implements Inputs {
     }
 
     private void held(List<Held> held, Consumer<Claim> answer, Runnable notLeader) {
-        List<Release.Burial> leases = held.stream()
-                .map(input -> new Release.Burial(
+        List<Release.Settled> leases = held.stream()
+                .map(input -> new Release.Settled(
                         input.place.group,
                         input.place.topic.topicId(),
                         input.handle.queueId(),

@@ -1,8 +1,8 @@
 package io.argosy.broker.consume;
 
-import io.argosy.broker.leases.Deliveries;
 import io.argosy.broker.leases.HandOut;
 import io.argosy.broker.leases.HandOut.Slice;
+import io.argosy.broker.leases.QueueMessages;
 import io.argosy.broker.queue.StoredMessage;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +17,7 @@ final class Loading {
      */
     private static final int CROWD_BYTES_MAX = (4 << 20) - 1024;
 
-    private final Deliveries deliveries;
+    private final QueueMessages queueMessages;
     private final int topicId;
     private final HandOut handOut;
     private final AnswerMemory memory;
@@ -25,8 +25,8 @@ final class Loading {
     private long bytes;
     private boolean foundNoMemory;
 
-    Loading(Deliveries deliveries, int topicId, HandOut handOut, AnswerMemory memory) {
-        this.deliveries = deliveries;
+    Loading(QueueMessages queueMessages, int topicId, HandOut handOut, AnswerMemory memory) {
+        this.queueMessages = queueMessages;
         this.topicId = topicId;
         this.handOut = handOut;
         this.memory = memory;
@@ -49,7 +49,7 @@ final class Loading {
             return CompletableFuture.completedFuture(this);
         }
         Slice slice = handOut.slices().get(next);
-        return deliveries
+        return queueMessages
                 .read(topicId, slice.queue().ref.queueId(), slice.first(), slice.count(), memory.loadBytesMax() - bytes)
                 .thenCompose(messages -> {
                     List<StoredMessage> own = messages.stream()

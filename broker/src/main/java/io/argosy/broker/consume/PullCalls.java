@@ -14,9 +14,9 @@ import io.argosy.broker.leader.TopicUse;
 import io.argosy.broker.leader.TopicUse.Use;
 import io.argosy.broker.leases.ChangeProposer;
 import io.argosy.broker.leases.ConsumeConfig;
-import io.argosy.broker.leases.Deliveries;
 import io.argosy.broker.leases.EventLoop;
 import io.argosy.broker.leases.LiveTerm;
+import io.argosy.broker.leases.QueueMessages;
 import io.argosy.broker.leases.Scout;
 import io.argosy.broker.message.DeliveryFacts;
 import io.argosy.broker.queue.StoredMessage;
@@ -142,11 +142,11 @@ final class PullCalls {
         }
         long millis = Requests.millisOf(request.getTimestamp());
         confirmed(sink, () -> {
-            Deliveries deliveries = consuming.deliveries();
+            QueueMessages queueMessages = consuming.queueMessages();
             long offset = switch (policy) {
-                case BEGINNING -> deliveries.minOffset(topicId, queueId);
-                case TIMESTAMP -> deliveries.offsetAt(topicId, queueId, millis);
-                case END, UNRECOGNIZED -> deliveries.maxOffset(topicId, queueId);
+                case BEGINNING -> queueMessages.minOffset(topicId, queueId);
+                case TIMESTAMP -> queueMessages.offsetAt(topicId, queueId, millis);
+                case END, UNRECOGNIZED -> queueMessages.maxOffset(topicId, queueId);
             };
             Answers.unary(sink, offset(offset));
         });
@@ -335,8 +335,8 @@ final class PullCalls {
                 sink.refuse(Code.FORBIDDEN, ReceiveCall.paused(pause.get()));
                 return;
             }
-            long max = consuming.deliveries().maxOffset(topic.topicId(), queueId);
-            long min = consuming.deliveries().minOffset(topic.topicId(), queueId);
+            long max = consuming.queueMessages().maxOffset(topic.topicId(), queueId);
+            long min = consuming.queueMessages().minOffset(topic.topicId(), queueId);
             if (from > max && !confirmed) {
                 // A leader that was replaced does not know how far the queue goes: the client would go back.
                 confirmed(sink, () -> {
@@ -377,7 +377,7 @@ final class PullCalls {
         private CompletableFuture<Scout.Sight> find(long max) {
             return filter.isAll()
                     ? consuming
-                            .deliveries()
+                            .queueMessages()
                             .read(topic.topicId(), queueId, from, messagesMax, memory.loadBytesMax())
                             .thenApply(messages -> new Scout.Sight(
                                     messages.isEmpty()
@@ -437,7 +437,7 @@ final class PullCalls {
         }
 
         private void parkWhileLeading() {
-            if (consuming.deliveries().maxOffset(topic.topicId(), queueId) > from) {
+            if (consuming.queueMessages().maxOffset(topic.topicId(), queueId) > from) {
                 read();
                 return;
             }

@@ -365,7 +365,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
     }
 
     private void loadAndAnswer(HandOut handOut, CompletableFuture<Void> confirmed) {
-        CompletableFuture<Void> unused = new Loading(consuming.deliveries(), topic.topicId(), handOut, memory)
+        CompletableFuture<Void> unused = new Loading(consuming.queueMessages(), topic.topicId(), handOut, memory)
                 .go()
                 .thenAcceptBothAsync(
                         confirmed,
@@ -439,7 +439,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
             int queueId = slice.queue().ref.queueId();
             List<StoredMessage> sent =
                     answered && loading.isPresent() ? loading.get().messages(i) : List.of();
-            long min = consuming.deliveries().minOffset(topic.topicId(), queueId);
+            long min = consuming.queueMessages().minOffset(topic.topicId(), queueId);
             if (undone) {
                 long offset = slice.first();
                 for (StoredMessage message : sent) {

@@ -160,11 +160,11 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
      *
      * @return whether it was
      */
-    public synchronized boolean bury(Release.Burial burial, long entryTimeMillis) {
-        Group group = groups.get(burial.group());
-        Optional<AppliedQueue> queue = leasedQueue(burial);
+    public synchronized boolean bury(Release.Settled settled, long entryTimeMillis) {
+        Group group = groups.get(settled.group());
+        Optional<AppliedQueue> queue = leasedQueue(settled);
         if (group != null && queue.isPresent()) {
-            queue.get().apply(new ProgressChange.Acked(burial.offset(), 1), entryTimeMillis, ends);
+            queue.get().apply(new ProgressChange.Acked(settled.offset(), 1), entryTimeMillis, ends);
             group.changes++;
             touched.add(queue.get());
         }
@@ -172,17 +172,17 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
     }
 
     /** Whether {@link #bury} would do it. */
-    public synchronized boolean stands(Release.Burial burial) {
-        return leasedQueue(burial).isPresent();
+    public synchronized boolean stands(Release.Settled settled) {
+        return leasedQueue(settled).isPresent();
     }
 
-    private Optional<AppliedQueue> leasedQueue(Release.Burial burial) {
-        return Optional.ofNullable(groups.get(burial.group()))
+    private Optional<AppliedQueue> leasedQueue(Release.Settled settled) {
+        return Optional.ofNullable(groups.get(settled.group()))
                 .map(group ->
-                        group.topics.getOrDefault(burial.topicId(), Map.of()).get(burial.queueId()))
+                        group.topics.getOrDefault(settled.topicId(), Map.of()).get(settled.queueId()))
                 .filter(queue -> queue.progress
-                        .lease(burial.offset())
-                        .filter(lease -> lease.nonce() == burial.nonce())
+                        .lease(settled.offset())
+                        .filter(lease -> lease.nonce() == settled.nonce())
                         .isPresent());
     }
 

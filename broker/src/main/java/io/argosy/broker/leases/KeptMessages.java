@@ -120,7 +120,7 @@ public final class KeptMessages {
         int topicId = count.topic.topicId();
         QueueProgress progress =
                 leases.applied().copyOf(new QueueRef(group, topicId, queueId)).orElseGet(QueueProgress::new);
-        long end = leases.deliveries().maxOffset(topicId, queueId);
+        long end = leases.queueMessages().maxOffset(topicId, queueId);
         CompletableFuture<Void> unused = leases.scout()
                 .look(topicId, queueId, count.filter, progress.nextUnacked(count.from), end, ENOUGH, BYTES_MAX)
                 .handle((sight, failure) -> {

@@ -14,7 +14,7 @@ public record Leases(
         EventLoop loop,
         Executor workers,
         InstantSource clock,
-        Deliveries deliveries,
+        QueueMessages queueMessages,
         Scout scout,
         GroupPolicies policies,
         AppliedProgress applied,

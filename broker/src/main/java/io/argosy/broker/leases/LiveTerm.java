@@ -204,7 +204,7 @@ public final class LiveTerm {
     private final InstantSource clock;
     private final ConsumeConfig config;
     private final AppliedProgress applied;
-    private final Deliveries deliveries;
+    private final QueueMessages queueMessages;
     private final ChangeProposer proposer;
     private final Executor workers;
     private final Scout scout;
@@ -240,7 +240,7 @@ public final class LiveTerm {
             InstantSource clock,
             ConsumeConfig config,
             AppliedProgress applied,
-            Deliveries deliveries,
+            QueueMessages queueMessages,
             ChangeProposer proposer,
             Executor workers,
             ClientLiveness liveness,
@@ -259,10 +259,10 @@ public final class LiveTerm {
         this.clock = clock;
         this.config = config;
         this.applied = applied;
-        this.deliveries = deliveries;
+        this.queueMessages = queueMessages;
         this.proposer = proposer;
         this.workers = workers;
-        this.scout = new Scout(deliveries, workers);
+        this.scout = new Scout(queueMessages, workers);
         this.consumers = new ConsumersAtWork(loop, liveness::saidGoodbye);
         this.oneAddress = new OneAddress(() -> raft.status().peers());
         this.liveness = liveness;
@@ -404,7 +404,7 @@ public final class LiveTerm {
     public void advanced(int topicId, int queueId, long maxOffset) {
         for (Room room : roomsOfTopic.getOrDefault(topicId, Set.of())) {
             if (room.open) {
-                room.subscription.advanced(queueId, maxOffset, id -> deliveries.minOffset(topicId, id));
+                room.subscription.advanced(queueId, maxOffset, id -> queueMessages.minOffset(topicId, id));
                 room.wake();
             } else {
                 room.advancedMeanwhile.merge(queueId, maxOffset, Math::max);
@@ -632,12 +632,12 @@ public final class LiveTerm {
     private List<Found> look(TopicView topic, Map<Integer, QueueProgress> progress, boolean latest) {
         List<Found> found = new ArrayList<>();
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
-            long end = deliveries.maxOffset(topic.topicId(), queueId);
+            long end = queueMessages.maxOffset(topic.topicId(), queueId);
             // A topic that keeps what is unread keeps it for those that have begun to read. And a group that begins
             // with what comes next
             // has begun, though nothing is there: else the next leader would let it begin later.
             if (end > 0 || latest || progress.containsKey(queueId) || topic.whenFull() == WhenFull.REFUSE) {
-                long start = latest ? end : deliveries.minOffset(topic.topicId(), queueId);
+                long start = latest ? end : queueMessages.minOffset(topic.topicId(), queueId);
                 QueueProgress known = progress.getOrDefault(queueId, new QueueProgress());
                 // Consumers that pulled have come so far.
                 found.add(new Found(
@@ -675,7 +675,7 @@ public final class LiveTerm {
             return;
         }
         room.advancedMeanwhile.forEach((queueId, end) ->
-                room.subscription.advanced(queueId, end, id -> deliveries.minOffset(room.key.topicId, id)));
+                room.subscription.advanced(queueId, end, id -> queueMessages.minOffset(room.key.topicId, id)));
         room.advancedMeanwhile.clear();
         // Leaders of the first release made up for no answer that a follower had lost, and one may have led until the
         // group rises above its level.

@@ -33,11 +33,11 @@ public final class Scout {
 
     private record Range(long first, long end) {}
 
-    private final Deliveries deliveries;
+    private final QueueMessages queueMessages;
     private final Executor workers;
 
-    public Scout(Deliveries deliveries, Executor workers) {
-        this.deliveries = deliveries;
+    public Scout(QueueMessages queueMessages, Executor workers) {
+        this.queueMessages = queueMessages;
         this.workers = workers;
     }
 
@@ -50,7 +50,7 @@ public final class Scout {
     public CompletableFuture<Sight> look(
             int topicId, int queueId, Filter filter, long from, long limit, int enough, long bytesMax) {
         Look look = new Look(topicId, queueId, filter, limit, enough, bytesMax);
-        look.at = Math.max(from, deliveries.minOffset(topicId, queueId));
+        look.at = Math.max(from, queueMessages.minOffset(topicId, queueId));
         look.start = look.at;
         look.goOn();
         return look.sight;
@@ -66,16 +66,16 @@ public final class Scout {
 
     /** Call it on a worker. */
     GroupSight groups(int topicId, int queueId, long from, long limit) {
-        long first = Math.max(from, deliveries.minOffset(topicId, queueId));
+        long first = Math.max(from, queueMessages.minOffset(topicId, queueId));
         List<Integer> hashes = new ArrayList<>();
-        long end = deliveries.groups(
+        long end = queueMessages.groups(
                 topicId,
                 queueId,
                 first,
                 (int) Math.min(Math.max(0, limit - first), INDEX_MESSAGES),
                 (offset, hash) -> hashes.add(hash));
         // What was trimmed meanwhile is missing at the beginning.
-        return new GroupSight(deliveries.minOffset(topicId, queueId), end - hashes.size(), hashes);
+        return new GroupSight(queueMessages.minOffset(topicId, queueId), end - hashes.size(), hashes);
     }
 
     private final class Look {
@@ -121,7 +121,7 @@ public final class Scout {
                     sight.complete(new Sight(next.first, wanted));
                     return;
                 }
-                CompletableFuture<List<StoredMessage>> read = deliveries.read(
+                CompletableFuture<List<StoredMessage>> read = queueMessages.read(
                         topicId, queueId, next.first, (int) Math.min(next.end - next.first, READ_MESSAGES), READ_BYTES);
                 if (!read.isDone()) {
                     CompletableFuture<Void> unused = read.handleAsync(
@@ -164,7 +164,7 @@ public final class Scout {
                 at = end;
                 return;
             }
-            long end = deliveries.tags(
+            long end = queueMessages.tags(
                     topicId, queueId, at, (int) Math.min(limit - at, INDEX_MESSAGES), (offset, tagHash) -> {
                         if (filter.mayMatch(tagHash)) {
                             add(offset);
@@ -190,7 +190,7 @@ public final class Scout {
             }
             long end = range.first;
             if (messages == null || messages.isEmpty()) {
-                end = Math.min(range.end, Math.max(end, deliveries.minOffset(topicId, queueId)));
+                end = Math.min(range.end, Math.max(end, queueMessages.minOffset(topicId, queueId)));
                 if (end == range.first) {
                     // Damaged, and about to be repaired: a filter cannot decide about it now.
                     stop(range.first, failure);

@@ -95,7 +95,7 @@ public final class Burying {
     }
 
     private void read() {
-        CompletableFuture<Void> unused = leases.deliveries()
+        CompletableFuture<Void> unused = leases.queueMessages()
                 .read(queue.topicId(), queue.queueId(), offset, 1, 1)
                 .handleAsync(
                         (messages, failure) -> {
@@ -115,8 +115,8 @@ public final class Burying {
                     Burial.NOT_FOUND,
                     "queue " + queue.queueId() + " of topic " + topic.name() + " has no message at offset " + offset
                             + ": it has those from "
-                            + leases.deliveries().minOffset(queue.topicId(), queue.queueId()) + " to "
-                            + (leases.deliveries().maxOffset(queue.topicId(), queue.queueId()) - 1)));
+                            + leases.queueMessages().minOffset(queue.topicId(), queue.queueId()) + " to "
+                            + (leases.queueMessages().maxOffset(queue.topicId(), queue.queueId()) - 1)));
             return;
         }
         try {
@@ -126,7 +126,7 @@ public final class Burying {
             return;
         }
         if (topic.isFifo()) {
-            leases.deliveries().groups(queue.topicId(), queue.queueId(), offset, 1, (at, hash) -> groupHash = hash);
+            leases.queueMessages().groups(queue.topicId(), queue.queueId(), offset, 1, (at, hash) -> groupHash = hash);
         }
         leases.loop()
                 .execute(() -> leases.term()

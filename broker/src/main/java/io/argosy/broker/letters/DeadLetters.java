@@ -202,7 +202,7 @@ public final class DeadLetters {
 
     /** @param letters where it goes, if it does not say that itself */
     private void load(Dead dead, Optional<TopicView> letters) {
-        CompletableFuture<Void> unused = leases.deliveries()
+        CompletableFuture<Void> unused = leases.queueMessages()
                 .read(dead.queue.topicId(), dead.queue.queueId(), dead.offset, 1, 1)
                 .handleAsync(
                         (messages, failure) -> {
@@ -226,7 +226,7 @@ public final class DeadLetters {
                 if (!dead.room.closed()) {
                     dead.room.subscription.held.lost(
                             dead.queue.queueId(),
-                            leases.deliveries().minOffset(dead.queue.topicId(), dead.queue.queueId()));
+                            leases.queueMessages().minOffset(dead.queue.topicId(), dead.queue.queueId()));
                 }
                 over(dead, dead.way.isAsked() ? ELSEWHERE : "");
             });
@@ -337,7 +337,7 @@ public final class DeadLetters {
                 .build();
         return new Release(
                 nowMillis,
-                new Release.Burial(
+                new Release.Settled(
                         dead.queue.group(),
                         dead.queue.topicId(),
                         dead.queue.queueId(),

@@ -45,7 +45,7 @@ public final class LetterList {
         }
         int topicId = topic.get().topicId();
         List<Long> ends = IntStream.range(0, topic.get().queueCount())
-                .mapToObj(queue -> leases.deliveries().maxOffset(topicId, queue))
+                .mapToObj(queue -> leases.queueMessages().maxOffset(topicId, queue))
                 .toList();
         if (queueId < 0 || queueId >= ends.size()) {
             answer.accept(new Page(true, List.of(), from, ends, ""));

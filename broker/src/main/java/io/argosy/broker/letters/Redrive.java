@@ -188,7 +188,7 @@ public final class Redrive {
                 && letter.queueId() >= 0
                 && letter.queueId() < topic.queueCount()
                 && letter.offset() >= 0
-                && letter.offset() < leases.deliveries().maxOffset(topic.topicId(), letter.queueId());
+                && letter.offset() < leases.queueMessages().maxOffset(topic.topicId(), letter.queueId());
         return exists
                 ? opened.subscription.held.takeAway(
                         letter.queueId(),

@@ -22,7 +22,7 @@ public interface Inputs {
          *
          * @param settled to be run once that entry has acknowledged them
          */
-        record Held(List<Release.Burial> leases, Runnable settled) implements Claim {}
+        record Held(List<Release.Settled> leases, Runnable settled) implements Claim {}
 
         record Refused(Refusal refusal) implements Claim {}
 

@@ -206,7 +206,7 @@ public final class SendTogether implements LeaderCall.OfRequest<SendTogetherRequ
             });
         }
 
-        private void propose(List<Release.Burial> leases, Runnable settled) {
+        private void propose(List<Release.Settled> leases, Runnable settled) {
             long now = clock.millis();
             SentMessage first = messages.get(0);
             int bytes = messages.stream().mapToInt(message -> message.length).sum();

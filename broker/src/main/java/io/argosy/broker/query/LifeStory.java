@@ -190,15 +190,15 @@ final class LifeStory {
         if (cause instanceof Release.Due) {
             boolean timed = scan.scan(appearance.bytes()) && scan.hasDeliveryTimestamp();
             add(appearance, timed ? What.CAME_DUE : What.COMMITTED, offset, 0);
-        } else if (cause instanceof Release.Burial burial) {
-            String group = burial.group();
+        } else if (cause instanceof Release.Settled settled) {
+            String group = settled.group();
             boolean letter = !group.startsWith(ResourceNames.REDRIVE_PREFIX);
             events.add(new Event(
                     letter ? What.DEAD_LETTER : What.SENT_BACK,
                     appearance.timestampMillis(),
                     appearance.logIndex(),
                     appearance.term(),
-                    new Place(burial.topicId(), burial.queueId(), burial.offset()),
+                    new Place(settled.topicId(), settled.queueId(), settled.offset()),
                     Optional.of(new Place(appearance.topicId(), appearance.queueId(), offset)),
                     letter ? group : group.substring(ResourceNames.REDRIVE_PREFIX.length()),
                     "",
@@ -285,7 +285,7 @@ final class LifeStory {
         }
     }
 
-    private static Place placeOf(Release.Burial done) {
+    private static Place placeOf(Release.Settled done) {
         return new Place(done.topicId(), done.queueId(), done.offset());
     }
 

@@ -152,12 +152,12 @@ final class Marks {
             return;
         }
         of(release.messages(), marks);
-        if (release.cause() instanceof Release.Burial burial) {
-            of(burial, marks);
+        if (release.cause() instanceof Release.Settled settled) {
+            of(settled, marks);
         }
     }
 
-    private static void of(Release.Burial done, LongConsumer marks) {
+    private static void of(Release.Settled done, LongConsumer marks) {
         marks.accept(ofPlace(done.topicId(), done.queueId(), done.offset()));
     }
 

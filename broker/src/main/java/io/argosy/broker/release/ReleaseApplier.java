@@ -90,7 +90,7 @@ public final class ReleaseApplier implements CommandApplier {
         if (topic.isEmpty()) {
             return Outcome.NO_SUCH_QUEUE;
         }
-        if (!progress.bury((Release.Burial) release.cause(), entryTimeMillis)) {
+        if (!progress.bury((Release.Settled) release.cause(), entryTimeMillis)) {
             return Outcome.NO_CAUSE;
         }
         append(topic.get(), batch, 0, batch.count(), entry.index(), entryTimeMillis);

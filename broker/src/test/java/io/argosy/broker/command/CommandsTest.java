@@ -120,7 +120,7 @@ class CommandsTest {
     }
 
     private static Release release() {
-        return new Release(1, new Release.Burial("g", 2, 3, 4, 5), batch());
+        return new Release(1, new Release.Settled("g", 2, 3, 4, 5), batch());
     }
 
     private static GroupSettings groupSettings() {
@@ -149,7 +149,7 @@ class CommandsTest {
         int count = batch().count();
         Release.Together cause = new Release.Together(
                 List.of(new Release.Place(7, 8, count)),
-                List.of(new Release.Burial("g", 2, 3, 4, 5), new Release.Burial("é", 6, 7, 8, 9)));
+                List.of(new Release.Settled("g", 2, 3, 4, 5), new Release.Settled("é", 6, 7, 8, 9)));
         ByteBuffer payload = new Release(1, cause, batch()).encode();
 
         assertThat(hex(payload.duplicate())).startsWith("0a01" + "0000000000000001" + "0001" + "05");

@@ -16,9 +16,9 @@ import io.argosy.broker.leader.Leadership;
 import io.argosy.broker.leader.TopicUse;
 import io.argosy.broker.leader.WorkingMemory;
 import io.argosy.broker.leases.ConsumeConfig;
-import io.argosy.broker.leases.Deliveries;
 import io.argosy.broker.leases.ManualLoop;
 import io.argosy.broker.leases.NothingTaken;
+import io.argosy.broker.leases.QueueMessages;
 import io.argosy.broker.message.BytesHash;
 import io.argosy.broker.message.DeliveryEncoder;
 import io.argosy.broker.queue.QueueReader;
@@ -89,7 +89,7 @@ abstract class ConsumersOfAGroup implements Leadership, ClientLiveness {
                         () -> true,
                         loop),
                 ConsumeConfig.DEFAULT,
-                Deliveries.of(leader.queues, new QueueReader(leader.raft.log(), leader.topics)),
+                QueueMessages.of(leader.queues, new QueueReader(leader.raft.log(), leader.topics)),
                 loop);
         leader.queues.onAdvance(made::advanced);
         loop.settle();

@@ -17,9 +17,9 @@ import io.argosy.broker.leader.ResponseSink;
 import io.argosy.broker.leader.TopicUse;
 import io.argosy.broker.leader.WorkingMemory;
 import io.argosy.broker.leases.ConsumeConfig;
-import io.argosy.broker.leases.Deliveries;
 import io.argosy.broker.leases.ManualLoop;
 import io.argosy.broker.leases.NothingTaken;
+import io.argosy.broker.leases.QueueMessages;
 import io.argosy.broker.leases.Subscription;
 import io.argosy.broker.message.DeliveryEncoder;
 import io.argosy.broker.message.MessageScan;
@@ -60,7 +60,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** Consuming on a log of one replica, under virtual time, with a topic "topic" of three queues. */
-final class ConsumingFixture implements Deliveries, Topics, ClientLiveness {
+final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
 
     static final int TOPIC_ID = 7;
 

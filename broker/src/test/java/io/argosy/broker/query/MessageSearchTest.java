@@ -667,7 +667,7 @@ class MessageSearchTest {
         return leader.commit(
                 new Release(
                         leader.nowMillis.get(),
-                        new Release.Burial(queue.group(), queue.topicId(), queue.queueId(), 0, nonce),
+                        new Release.Settled(queue.group(), queue.topicId(), queue.queueId(), 0, nonce),
                         letter),
                 ReleaseApplier.Outcome.class);
     }

@@ -54,7 +54,7 @@ class ReleaseApplierTest {
         PublishBatch batch = new PublishBatch.Builder(topicId, 0, 1, ClientHash.NONE, 1, 2)
                 .add(ByteBuffer.wrap(message), 0, 2, 0)
                 .build();
-        return leader.commit(new Release(1, new Release.Burial("g", 1, 0, offset, nonce), batch), Outcome.class);
+        return leader.commit(new Release(1, new Release.Settled("g", 1, 0, offset, nonce), batch), Outcome.class);
     }
 
     /** One message for each of the two topics, made of the message at that offset. */
@@ -67,7 +67,7 @@ class ReleaseApplierTest {
                 .build();
         Release.Together cause = new Release.Together(
                 List.of(new Release.Place(1, 0, 1), new Release.Place(secondTopic, 0, 1)),
-                List.of(new Release.Burial("g", 1, 0, offset, 5)));
+                List.of(new Release.Settled("g", 1, 0, offset, 5)));
         return leader.commit(new Release(1, cause, batch), Placed.class).outcome();
     }
 

@@ -36,20 +36,20 @@ class AttemptMutantsTest {
                 new Mutant(
                         "a letter is added for an attempt that is not the last any more",
                         "group/AppliedProgress.java",
-                        ".filter(lease -> lease.nonce() == burial.nonce())",
+                        ".filter(lease -> lease.nonce() == settled.nonce())",
                         "",
                         "release.ReleaseApplierTest.whoDecidedWithoutKnowingOfALaterAttemptDecidesNothing"),
                 new Mutant(
                         "the message of a letter stays unacknowledged",
                         "group/AppliedProgress.java",
-                        "queue.get().apply(new ProgressChange.Acked(burial.offset(), 1), entryTimeMillis, ends);",
+                        "queue.get().apply(new ProgressChange.Acked(settled.offset(), 1), entryTimeMillis, ends);",
                         "",
                         "release.ReleaseApplierTest.aLetterIsAddedAndItsMessageAcknowledgedOnce"),
                 new Mutant(
                         "a letter is added whatever became of its cause",
                         "release/ReleaseApplier.java",
-                        "if (!progress.bury((Release.Burial) release.cause(), entryTimeMillis)) {",
-                        "if (!progress.bury((Release.Burial) release.cause(), entryTimeMillis) && topic.isEmpty()) {",
+                        "if (!progress.bury((Release.Settled) release.cause(), entryTimeMillis)) {",
+                        "if (!progress.bury((Release.Settled) release.cause(), entryTimeMillis) && topic.isEmpty()) {",
                         "release.ReleaseApplierTest.aLetterIsAddedAndItsMessageAcknowledgedOnce"),
                 new Mutant(
                         "what is made of a message is stored although somebody else has it",

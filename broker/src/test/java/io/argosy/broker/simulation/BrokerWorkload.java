@@ -188,7 +188,7 @@ final class BrokerWorkload implements Workload {
         byte[] message = new byte[1 + random.nextInt(20)];
         return new Release(
                         operation,
-                        new Release.Burial(
+                        new Release.Settled(
                                 "g" + random.nextInt(2),
                                 1 + random.nextInt(10),
                                 random.nextInt(2),
@@ -228,9 +228,9 @@ final class BrokerWorkload implements Workload {
                 count,
                 messages.stream().mapToInt(ByteString::size).sum());
         messages.forEach(message -> batch.add(message.asReadOnlyByteBuffer(), 0, message.size(), random.nextInt(3)));
-        List<Release.Burial> settled = random.nextBoolean()
+        List<Release.Settled> settled = random.nextBoolean()
                 ? List.of()
-                : List.of(new Release.Burial(
+                : List.of(new Release.Settled(
                         "g" + random.nextInt(2),
                         1 + random.nextInt(10),
                         random.nextInt(2),

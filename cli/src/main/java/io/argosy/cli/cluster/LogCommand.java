@@ -225,7 +225,7 @@ public final class LogCommand extends CommandGroup {
                         yield text + release.messages().count() + " messages together, for " + together.places()
                                 + ", acknowledging " + together.settled().size();
                     }
-                    if (!(release.cause() instanceof Release.Burial cause)) {
+                    if (!(release.cause() instanceof Release.Settled cause)) {
                         yield text + "due now: " + publish(body, release.messages());
                     }
                     body.put("consumerGroup", cause.group())

@@ -164,7 +164,7 @@ class ExamTest {
                         Rule.LETTER_ONCE,
                         "the message of a dead letter comes again",
                         "group/AppliedProgress.java",
-                        "queue.get().apply(new ProgressChange.Acked(burial.offset(), 1), entryTimeMillis, ends);",
+                        "queue.get().apply(new ProgressChange.Acked(settled.offset(), 1), entryTimeMillis, ends);",
                         "",
                         4),
                 new Fault(

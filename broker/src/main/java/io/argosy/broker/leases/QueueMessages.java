@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** The messages of the queues, as applied here. Callable from any thread; may look into the store. */
-public interface Deliveries extends QueueEnds {
+public interface QueueMessages extends QueueEnds {
 
     /** First offset stored at or after the time; {@link #maxOffset} if there is none. */
     long offsetAt(int topicId, int queueId, long timestampMillis);
@@ -35,8 +35,8 @@ public interface Deliveries extends QueueEnds {
     /** As {@link #tags}, with the hashes of message groups. */
     long groups(int topicId, int queueId, long offset, int messagesMax, TagVisitor visitor);
 
-    static Deliveries of(QueueIndex index, QueueReader reader) {
-        return new Deliveries() {
+    static QueueMessages of(QueueIndex index, QueueReader reader) {
+        return new QueueMessages() {
             @Override
             public long minOffset(int topicId, int queueId) {
                 return index.minOffset(topicId, queueId);
