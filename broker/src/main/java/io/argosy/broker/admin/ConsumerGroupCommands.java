@@ -6,6 +6,7 @@ import io.argosy.broker.filter.Filter;
 import io.argosy.broker.group.GroupViews.Failing;
 import io.argosy.broker.group.GroupViews.GroupView;
 import io.argosy.broker.group.GroupViews.QueueView;
+import io.argosy.broker.leader.Proposals.Outcome;
 import io.argosy.broker.leases.AbsentFilter;
 import io.argosy.broker.session.ClientRegistry.RefusedFilter;
 import io.argosy.broker.topic.TopicView;
@@ -203,21 +204,19 @@ final class ConsumerGroupCommands {
             return;
         }
         parts.leading().consuming().deleteGroup(name, outcome -> {
-            switch (outcome) {
-                case DONE -> call.end(AdminAnswers.OK);
-                case IN_USE ->
-                    call.refuse(
-                            AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
-                            "a consumer of group " + name + " waits for messages: stop it first");
-                case NOT_LEADER ->
-                    call.refuse(
-                            AdminCode.ADMIN_CODE_NO_LEADER,
-                            "the leader changed, and nothing was deleted: try again in a second");
-                case BUSY, UNKNOWN ->
-                    call.refuse(
-                            AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME,
-                            "the leader changed while this was under way: 'argosy group list' shows whether it"
-                                    + " happened");
+            if (outcome.isDone()) {
+                call.end(AdminAnswers.OK);
+            } else if (outcome instanceof Outcome.Refused<?> refused) {
+                call.refuse(
+                        AdminCode.ADMIN_CODE_FAILED_PRECONDITION, refused.why().text());
+            } else if (outcome instanceof Outcome.NotLeader) {
+                call.refuse(
+                        AdminCode.ADMIN_CODE_NO_LEADER,
+                        "the leader changed, and nothing was deleted: try again in a second");
+            } else {
+                call.refuse(
+                        AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME,
+                        "the leader changed while this was under way: 'argosy group list' shows whether it happened");
             }
         });
     }

@@ -3,11 +3,11 @@ package io.argosy.broker.consume;
 import io.argosy.broker.group.Lease;
 import io.argosy.broker.group.QueueRef;
 import io.argosy.broker.leader.CallContext;
+import io.argosy.broker.leader.Proposals.Outcome;
 import io.argosy.broker.leader.Refusal;
 import io.argosy.broker.leader.ResponseSink;
 import io.argosy.broker.leader.TopicUse.Use;
 import io.argosy.broker.leases.ChangeProposer;
-import io.argosy.broker.leases.ChangeProposer.Outcome;
 import io.argosy.broker.leases.HeldMessages.Verdict;
 import io.argosy.broker.leases.LiveTerm;
 import io.argosy.broker.leases.LiveTerm.Room;
@@ -88,21 +88,16 @@ record AckCalls(Consuming consuming) {
             codes.add(ack(entry, room));
         }
         room.wake();
-        consuming.proposer().answer(outcome -> {
-            switch (outcome) {
-                // A refusal too: it may come from what is not replicated yet, and may never be.
-                case COMMITTED -> {
+        // A refusal waits, too: it may come from what is not replicated yet, and may never be.
+        onceStored(
+                () -> {
                     if (codes.contains(Code.INVALID_RECEIPT_HANDLE)) {
                         onceConfirmed(() -> answer(request, codes, sink), sink);
                     } else {
                         answer(request, codes, sink);
                     }
-                }
-                // Acknowledging twice is acknowledging once: the new leader may be asked even if it knows already.
-                case NOT_LEADER, UNKNOWN -> sink.notLeader();
-                case BUSY -> sink.refuse(Code.HA_NOT_AVAILABLE, LOG_BUSY);
-            }
-        });
+                },
+                sink);
     }
 
     private Code ack(AckMessageEntry entry, Room room) {
@@ -164,15 +159,22 @@ record AckCalls(Consuming consuming) {
      * call that the log did not take yet.
      */
     private void refuse(ResponseSink sink) {
+        onceStored(
+                () -> onceConfirmed(
+                        () -> sink.refuse(Code.INVALID_RECEIPT_HANDLE, "receipt handle is unknown, used or expired"),
+                        sink),
+                sink);
+    }
+
+    /** For calls that may be made twice: the next leader is asked even if it knows already. */
+    private void onceStored(Runnable answer, ResponseSink sink) {
         consuming.proposer().answer(outcome -> {
-            switch (outcome) {
-                case COMMITTED ->
-                    onceConfirmed(
-                            () -> sink.refuse(
-                                    Code.INVALID_RECEIPT_HANDLE, "receipt handle is unknown, used or expired"),
-                            sink);
-                case NOT_LEADER, UNKNOWN -> sink.notLeader();
-                case BUSY -> sink.refuse(Code.HA_NOT_AVAILABLE, LOG_BUSY);
+            if (outcome.isDone()) {
+                answer.run();
+            } else if (outcome.isLater()) {
+                sink.refuse(Code.HA_NOT_AVAILABLE, LOG_BUSY);
+            } else {
+                sink.notLeader();
             }
         });
     }
@@ -266,19 +268,19 @@ record AckCalls(Consuming consuming) {
                         .build());
     }
 
-    private void answer(Outcome outcome, ReceiptHandle changed, ResponseSink sink) {
-        switch (outcome) {
-            case COMMITTED ->
-                Answers.unary(
-                        sink,
-                        ChangeInvisibleDurationResponse.newBuilder()
-                                .setStatus(Statuses.OK)
-                                .setReceiptHandle(changed.encode(consuming.brokerGroup()))
-                                .build());
-            case NOT_LEADER -> sink.notLeader();
+    private void answer(Outcome<?> outcome, ReceiptHandle changed, ResponseSink sink) {
+        if (outcome.isDone()) {
+            Answers.unary(
+                    sink,
+                    ChangeInvisibleDurationResponse.newBuilder()
+                            .setStatus(Statuses.OK)
+                            .setReceiptHandle(changed.encode(consuming.brokerGroup()))
+                            .build());
+        } else if (outcome instanceof Outcome.NotLeader) {
+            sink.notLeader();
+        } else {
             // The next leader could find that this handle was replaced by one that no client received.
-            case UNKNOWN -> sink.refuse(Code.HA_NOT_AVAILABLE, "leadership changed, outcome unknown");
-            case BUSY -> sink.refuse(Code.HA_NOT_AVAILABLE, LOG_BUSY);
+            sink.refuse(Code.HA_NOT_AVAILABLE, outcome.isLater() ? LOG_BUSY : "leadership changed, outcome unknown");
         }
     }
 }

@@ -12,6 +12,7 @@ import io.argosy.broker.leader.Caller;
 import io.argosy.broker.leader.LeaderCall;
 import io.argosy.broker.leader.Leadership;
 import io.argosy.broker.leader.Proposals;
+import io.argosy.broker.leader.Proposals.Outcome;
 import io.argosy.broker.leader.Refusal;
 import io.argosy.broker.leader.ResponseSink;
 import io.argosy.broker.leader.TopicUse;
@@ -307,65 +308,61 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         SKIP
     }
 
-    /** What became of a deletion, or of a seek. */
-    public enum Deletion {
-        DONE,
-        /** A consumer waits for messages of the group, or another seek is under way. */
-        IN_USE,
-        NOT_LEADER,
-        /** The log takes no entries now; it will happen when it does, if this leader stays. */
-        BUSY,
-        UNKNOWN
-    }
-
-    /** Forgets the group and its progress, after everything that was decided for it is in the log. Any thread. */
-    public void deleteGroup(String group, Consumer<Deletion> answer) {
+    /**
+     * Forgets the group and its progress, after everything that was decided for it is in the log. Refused while a
+     * consumer waits for messages of the group. Any thread.
+     */
+    public void deleteGroup(String group, Consumer<Outcome<?>> answer) {
         loop.execute(() -> term.whenLeading(
                 () -> {
                     if (term.isWaitedFor(group)) {
-                        answer.accept(Deletion.IN_USE);
+                        answer.accept(refused("a consumer of group " + group + " waits for messages: stop it first"));
                         return;
                     }
                     term.groupDeleted(group);
                     proposer.answer(outcome -> {
-                        if (outcome == ChangeProposer.Outcome.COMMITTED) {
+                        if (outcome.isDone()) {
                             proposeDeletion(group, answer);
                         } else {
-                            answer.accept(
-                                    outcome == ChangeProposer.Outcome.NOT_LEADER
-                                            ? Deletion.NOT_LEADER
-                                            : Deletion.UNKNOWN);
+                            answer.accept(outcome);
                         }
                     });
                 },
-                () -> answer.accept(Deletion.NOT_LEADER)));
+                () -> answer.accept(notLeader())));
+    }
+
+    private static Outcome<?> refused(String why) {
+        return new Outcome.Refused<>(Refusal.later(why));
+    }
+
+    private static Outcome<?> notLeader() {
+        return new Outcome.NotLeader<>(Optional.empty());
     }
 
     /**
      * Sets where the group goes on, after everything that was decided for it is in the log. It gets nothing of the
-     * topic meanwhile. Any thread.
+     * topic meanwhile. After {@link Outcome.Later} it still happens if this leader stays. Any thread.
      *
      * @param offsets by queue
      */
-    public void seek(String group, int topicId, Move move, Map<Integer, Long> offsets, Consumer<Deletion> answer) {
+    public void seek(String group, int topicId, Move move, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
         LiveTerm.Key key = new LiveTerm.Key(group, topicId);
         loop.execute(() -> term.whenLeading(
                 () -> {
                     if (!term.suspend(key)) {
-                        answer.accept(Deletion.IN_USE);
+                        answer.accept(
+                                refused("another seek or skip of this group is under way: try again in a moment"));
                         return;
                     }
                     proposer.answer(outcome -> {
-                        if (outcome == ChangeProposer.Outcome.COMMITTED && !term.isSuspended(key)) {
-                            answer.accept(
-                                    Deletion.NOT_LEADER); // Its term ended meanwhile, whether it leads again or not.
+                        if (!outcome.isDone()) {
+                            term.resume(key);
+                            // Nothing was asked of the log yet, so it will not happen later.
+                            answer.accept(outcome.isLater() ? new Outcome.Unknown<>() : outcome);
                             return;
                         }
-                        if (outcome != ChangeProposer.Outcome.COMMITTED) {
-                            term.resume(key);
-                            // Nothing was asked of the log yet.
-                            answer.accept(
-                                    outcome == ChangeProposer.Outcome.BUSY ? Deletion.UNKNOWN : deletion(outcome));
+                        if (!term.isSuspended(key)) {
+                            answer.accept(notLeader()); // Its term ended meanwhile, whether it leads again or not.
                             return;
                         }
                         long handlesFrom = term.nextNonce();
@@ -385,10 +382,13 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
                                     .orElseGet(() -> List.of(place.change()))
                                     .forEach(change -> proposer.now(queue, change));
                         });
-                        proposer.answer(done -> sought(key, done, answer));
+                        proposer.answer(sought -> {
+                            answer.accept(sought);
+                            term.resumeOnceStored(key, sought);
+                        });
                     });
                 },
-                () -> answer.accept(Deletion.NOT_LEADER)));
+                () -> answer.accept(notLeader())));
     }
 
     @Override
@@ -439,33 +439,14 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         loop.execute(() -> term.whenLeading(() -> proposer.answer(outcome -> onWorker.run()), onWorker));
     }
 
-    private void sought(LiveTerm.Key key, ChangeProposer.Outcome outcome, Consumer<Deletion> answer) {
-        answer.accept(deletion(outcome));
-        term.resumeOnceStored(key, outcome);
-    }
-
-    private static Deletion deletion(ChangeProposer.Outcome outcome) {
-        return switch (outcome) {
-            case COMMITTED -> Deletion.DONE;
-            case NOT_LEADER -> Deletion.NOT_LEADER;
-            case BUSY -> Deletion.BUSY;
-            case UNKNOWN -> Deletion.UNKNOWN;
-        };
-    }
-
-    private void proposeDeletion(String group, Consumer<Deletion> answer) {
+    private void proposeDeletion(String group, Consumer<Outcome<?>> answer) {
         parts.proposals()
                 .propose(
                         new DeleteGroup(parts.clock().millis(), group, term.nextNonce()),
                         outcome -> loop.execute(() -> {
                             // Consumers that came meanwhile looked at the old progress.
                             term.groupDeleted(group);
-                            answer.accept(
-                                    outcome.isDone()
-                                            ? Deletion.DONE
-                                            : outcome instanceof Proposals.Outcome.NotLeader
-                                                    ? Deletion.NOT_LEADER
-                                                    : Deletion.UNKNOWN);
+                            answer.accept(outcome);
                         }));
     }
 

@@ -105,10 +105,12 @@ record InputClaims(Consuming consuming) implements Inputs {
                 .toList();
         // What the entry says of the leases must be what the log says by then.
         consuming.proposer().answer(outcome -> {
-            switch (outcome) {
-                case COMMITTED -> answer.accept(new Claim.Held(leases, () -> settled(held)));
-                case NOT_LEADER, UNKNOWN -> notLeader.run();
-                case BUSY -> answer.accept(new Claim.Refused(Refusal.later("the log accepts no entries now")));
+            if (outcome.isDone()) {
+                answer.accept(new Claim.Held(leases, () -> settled(held)));
+            } else if (outcome.isLater()) {
+                answer.accept(new Claim.Refused(Refusal.later("the log accepts no entries now")));
+            } else {
+                notLeader.run();
             }
         });
     }

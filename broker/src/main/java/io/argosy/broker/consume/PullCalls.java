@@ -8,6 +8,7 @@ import io.argosy.broker.group.ProgressChange;
 import io.argosy.broker.group.QueueProgress;
 import io.argosy.broker.group.QueueRef;
 import io.argosy.broker.leader.CallContext;
+import io.argosy.broker.leader.Proposals.Outcome;
 import io.argosy.broker.leader.Refusal;
 import io.argosy.broker.leader.ResponseSink;
 import io.argosy.broker.leader.TopicUse;
@@ -205,16 +206,14 @@ final class PullCalls {
             }
         }
         consuming.proposer().answer(outcome -> {
-            switch (outcome) {
-                case COMMITTED ->
-                    Answers.unary(
-                            sink,
-                            UpdateOffsetResponse.newBuilder()
-                                    .setStatus(Statuses.OK)
-                                    .build());
-                case NOT_LEADER -> sink.notLeader();
-                case UNKNOWN, BUSY ->
-                    sink.refuse(Code.HA_NOT_AVAILABLE, "the log accepts no entries now, repeat the call");
+            if (outcome.isDone()) {
+                Answers.unary(
+                        sink,
+                        UpdateOffsetResponse.newBuilder().setStatus(Statuses.OK).build());
+            } else if (outcome instanceof Outcome.NotLeader) {
+                sink.notLeader();
+            } else {
+                sink.refuse(Code.HA_NOT_AVAILABLE, "the log accepts no entries now, repeat the call");
             }
         });
     }

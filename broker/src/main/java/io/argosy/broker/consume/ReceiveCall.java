@@ -347,19 +347,18 @@ final class ReceiveCall implements LiveTerm.Waiter {
      */
     private void deliverOnceStored(HandOut handOut) {
         consuming.proposer().answer(outcome -> {
-            switch (outcome) {
+            if (outcome.isDone()) {
                 // That it is committed proves that this replica led after the request had come.
-                case COMMITTED ->
-                    consuming
-                            .parts()
-                            .workers()
-                            .execute(() -> loadAndAnswer(handOut, CompletableFuture.completedFuture(null)));
-                case BUSY -> deliverOnceStored(handOut);
-                case NOT_LEADER, UNKNOWN -> {
-                    room.orElseThrow().lastAnswers.isOver(handOut);
-                    memory.giveBack();
-                    sink.notLeader();
-                }
+                consuming
+                        .parts()
+                        .workers()
+                        .execute(() -> loadAndAnswer(handOut, CompletableFuture.completedFuture(null)));
+            } else if (outcome.isLater()) {
+                deliverOnceStored(handOut);
+            } else {
+                room.orElseThrow().lastAnswers.isOver(handOut);
+                memory.giveBack();
+                sink.notLeader();
             }
         });
     }

@@ -66,6 +66,10 @@ public final class Proposals {
             return this instanceof Done;
         }
 
+        default boolean isLater() {
+            return this instanceof Later;
+        }
+
         /**
          * Ends a call whose command was not done: the router goes on with it at another leader, or the client hears why it should
          * come later.

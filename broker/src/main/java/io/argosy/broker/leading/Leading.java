@@ -2,7 +2,6 @@ package io.argosy.broker.leading;
 
 import io.argosy.broker.classic.Members;
 import io.argosy.broker.consume.Consuming;
-import io.argosy.broker.consume.Consuming.Deletion;
 import io.argosy.broker.consume.Consuming.Move;
 import io.argosy.broker.consume.GroupExpiry;
 import io.argosy.broker.due.AskedTransactions;
@@ -14,6 +13,7 @@ import io.argosy.broker.leader.Access;
 import io.argosy.broker.leader.ClientCall;
 import io.argosy.broker.leader.GroupLeadership;
 import io.argosy.broker.leader.Proposals;
+import io.argosy.broker.leader.Proposals.Outcome;
 import io.argosy.broker.leader.Timers;
 import io.argosy.broker.leader.TopicUse;
 import io.argosy.broker.leader.WorkingMemory;
@@ -261,9 +261,9 @@ public final class Leading {
     }
 
     /** As {@link Consuming#seek}; classic consumers hear of it, too. */
-    public void seek(String group, int topicId, Move move, Map<Integer, Long> offsets, Consumer<Deletion> answer) {
+    public void seek(String group, int topicId, Move move, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
         consuming.seek(group, topicId, move, offsets, outcome -> {
-            if (outcome == Deletion.DONE) {
+            if (outcome.isDone()) {
                 parts.state.topics().topic(topicId).ifPresent(topic -> members.sought(group, topic.name(), offsets));
             }
             answer.accept(outcome);

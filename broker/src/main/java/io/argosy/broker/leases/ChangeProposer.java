@@ -5,6 +5,7 @@ import io.argosy.broker.group.ConsumeCommand.QueueChange;
 import io.argosy.broker.group.ProgressChange;
 import io.argosy.broker.group.QueueRef;
 import io.argosy.broker.leader.Proposals;
+import io.argosy.broker.leader.Proposals.Outcome;
 import io.argosy.broker.leader.Refusal;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
@@ -25,15 +26,8 @@ import java.util.function.Consumer;
  */
 public final class ChangeProposer {
 
-    public enum Outcome {
-        COMMITTED,
-        /** In no log. */
-        NOT_LEADER,
-        /** May still take effect. */
-        UNKNOWN,
-        /** Will take effect if this leader stays, but takes long. */
-        BUSY
-    }
+    private static final Outcome<?> DONE = new Outcome.Done<>(true);
+    private static final Outcome<?> NOT_LEADER = new Outcome.NotLeader<>(Optional.empty());
 
     /** About 100 bytes each at most: an entry stays far below its limit. */
     private static final int CHANGES_PER_ENTRY = 20_000;
@@ -46,7 +40,7 @@ public final class ChangeProposer {
 
     private List<QueueChange> pending = new ArrayList<>();
     private Set<String> pendingGroups = new LinkedHashSet<>();
-    private List<Consumer<Outcome>> pendingAnswers = new ArrayList<>();
+    private List<Consumer<Outcome<?>>> pendingAnswers = new ArrayList<>();
     private Optional<InFlight> inFlight = Optional.empty();
     private Optional<EventLoop.Timer> delay = Optional.empty();
     private boolean urgent;
@@ -91,13 +85,16 @@ public final class ChangeProposer {
                 () -> pending.add(new QueueChange(queue, change)));
     }
 
-    /** Answers when everything that was given so far is committed; at once if it is. */
-    public void answer(Consumer<Outcome> listener) {
+    /**
+     * Answers when everything that was given so far is committed; at once if it is. After {@link Outcome.Later} the
+     * changes are still proposed: they take effect if this leader stays.
+     */
+    public void answer(Consumer<Outcome<?>> listener) {
         if (pending.isEmpty() && pendingGroups.isEmpty()) {
             if (inFlight.isPresent()) {
                 inFlight.get().answers.add(listener);
             } else {
-                listener.accept(Outcome.COMMITTED);
+                listener.accept(DONE);
             }
             return;
         }
@@ -123,7 +120,7 @@ public final class ChangeProposer {
 
     /** This replica does not lead any more: what was not proposed never will be. */
     void abandon() {
-        List<Consumer<Outcome>> answers = pendingAnswers;
+        List<Consumer<Outcome<?>>> answers = pendingAnswers;
         pending = new ArrayList<>();
         pendingGroups = new LinkedHashSet<>();
         pendingAnswers = new ArrayList<>();
@@ -131,7 +128,7 @@ public final class ChangeProposer {
         delay.ifPresent(EventLoop.Timer::cancel);
         delay = Optional.empty();
         inFlight.ifPresent(entry -> entry.abandoned = true);
-        answers.forEach(answer -> answer.accept(Outcome.NOT_LEADER));
+        answers.forEach(answer -> answer.accept(NOT_LEADER));
     }
 
     /** Runs the action once no entry is in flight: what this replica proposed as an earlier leader is decided. */
@@ -167,7 +164,7 @@ public final class ChangeProposer {
         ConsumeCommand command = new ConsumeCommand(clock.millis(), List.copyOf(pendingGroups), changes);
         pendingGroups = new LinkedHashSet<>();
         // Answers belong to the entry that holds the last of their changes.
-        List<Consumer<Outcome>> answers = pending.isEmpty() ? pendingAnswers : new ArrayList<>();
+        List<Consumer<Outcome<?>>> answers = pending.isEmpty() ? pendingAnswers : new ArrayList<>();
         if (pending.isEmpty()) {
             pendingAnswers = new ArrayList<>();
         }
@@ -191,19 +188,13 @@ public final class ChangeProposer {
         proposals.propose(entry.payload, Object.class, outcome -> loop.execute(() -> decided(entry, outcome)));
     }
 
-    private void decided(InFlight entry, Proposals.Outcome<?> outcome) {
-        if (outcome instanceof Proposals.Outcome.Later && !entry.abandoned) {
-            loop.at(loop.nanoTime() + RETRY_NANOS, () -> retry(entry));
+    private void decided(InFlight entry, Outcome<?> outcome) {
+        if (outcome.isLater() && !entry.abandoned) {
+            loop.at(loop.nanoTime() + RETRY_NANOS, () -> retry(entry, outcome));
             return;
         }
         inFlight = Optional.empty();
-        if (outcome.isDone()) {
-            entry.finish(Outcome.COMMITTED);
-        } else if (outcome instanceof Proposals.Outcome.Unknown) {
-            entry.finish(Outcome.UNKNOWN);
-        } else {
-            entry.finish(Outcome.NOT_LEADER);
-        }
+        entry.finish(outcome.isLater() ? NOT_LEADER : outcome);
         if (!entry.abandoned && !outcome.isDone()) {
             onLost.run();
         }
@@ -212,16 +203,16 @@ public final class ChangeProposer {
         waiting.ifPresent(Runnable::run);
     }
 
-    private void retry(InFlight entry) {
+    private void retry(InFlight entry, Outcome<?> later) {
         if (entry.abandoned) {
-            decided(entry, new Proposals.Outcome.NotLeader<>(Optional.empty()));
+            decided(entry, NOT_LEADER);
             return;
         }
         if (loop.nanoTime() - entry.sinceNanos > ConsumeConfig.BUSY_PATIENCE.toNanos()) {
-            entry.finish(Outcome.BUSY);
-            List<Consumer<Outcome>> answers = pendingAnswers;
+            entry.finish(later);
+            List<Consumer<Outcome<?>>> answers = pendingAnswers;
             pendingAnswers = new ArrayList<>();
-            answers.forEach(answer -> answer.accept(Outcome.BUSY));
+            answers.forEach(answer -> answer.accept(later));
         }
         send(entry);
     }
@@ -229,18 +220,18 @@ public final class ChangeProposer {
     private static final class InFlight {
 
         private final ByteBuffer payload;
-        private List<Consumer<Outcome>> answers;
+        private List<Consumer<Outcome<?>>> answers;
         private final long sinceNanos;
         private boolean abandoned;
 
-        InFlight(ByteBuffer payload, List<Consumer<Outcome>> answers, long sinceNanos) {
+        InFlight(ByteBuffer payload, List<Consumer<Outcome<?>>> answers, long sinceNanos) {
             this.payload = payload;
             this.answers = answers;
             this.sinceNanos = sinceNanos;
         }
 
-        void finish(Outcome outcome) {
-            List<Consumer<Outcome>> told = answers;
+        void finish(Outcome<?> outcome) {
+            List<Consumer<Outcome<?>>> told = answers;
             answers = new ArrayList<>();
             told.forEach(answer -> answer.accept(outcome));
         }

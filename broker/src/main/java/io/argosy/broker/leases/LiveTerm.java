@@ -474,8 +474,8 @@ public final class LiveTerm {
     }
 
     /** Not earlier: a call would find the old state. */
-    public void resumeOnceStored(Key key, ChangeProposer.Outcome outcome) {
-        if (outcome == ChangeProposer.Outcome.BUSY) {
+    public void resumeOnceStored(Key key, Proposals.Outcome<?> outcome) {
+        if (outcome.isLater()) {
             proposer.answer(later -> resumeOnceStored(key, later));
         } else {
             resume(key);
@@ -662,11 +662,11 @@ public final class LiveTerm {
     /** The next leader must know where the group began before a consumer has an answer, or it would let it begin later. */
     private void openOnceStored(Room room) {
         proposer.answer(outcome -> {
-            switch (outcome) {
-                case COMMITTED -> opened(room);
-                case BUSY -> openOnceStored(room);
-                case NOT_LEADER, UNKNOWN -> {} // The room closes with the term.
-            }
+            if (outcome.isDone()) {
+                opened(room);
+            } else if (outcome.isLater()) {
+                openOnceStored(room);
+            } // Else the room closes with the term.
         });
     }
 

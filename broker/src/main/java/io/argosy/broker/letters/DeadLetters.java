@@ -10,7 +10,6 @@ import io.argosy.broker.command.Release;
 import io.argosy.broker.group.Lease;
 import io.argosy.broker.group.QueueRef;
 import io.argosy.broker.leader.Proposals;
-import io.argosy.broker.leases.ChangeProposer;
 import io.argosy.broker.leases.Leases;
 import io.argosy.broker.leases.LiveTerm.Room;
 import io.argosy.broker.letters.DeadLetterCalls.Refusing;
@@ -141,10 +140,10 @@ public final class DeadLetters {
             underWay++;
             // What the entry says of the lease must be what the log says by then.
             leases.proposer().answer(outcome -> {
-                if (outcome == ChangeProposer.Outcome.COMMITTED) {
+                if (outcome.isDone()) {
                     leases.workers().execute(() -> move(next));
                 } else {
-                    over(next, "changes of the group are not stored: " + outcome);
+                    over(next, outcome.isLater() ? "the log takes no entries now" : "the leader changed");
                 }
             });
         }

@@ -7,8 +7,8 @@ import io.argosy.broker.command.CreateTopic;
 import io.argosy.broker.command.PublishBatch;
 import io.argosy.broker.command.PublishBatch.ClientHash;
 import io.argosy.broker.command.Release;
-import io.argosy.broker.consume.Consuming.Deletion;
 import io.argosy.broker.consume.Consuming.Move;
+import io.argosy.broker.leader.Proposals;
 import io.argosy.broker.publish.Inputs.Claim;
 import io.argosy.broker.release.ReleaseApplier.Outcome;
 import io.argosy.broker.release.ReleaseApplier.Placed;
@@ -90,10 +90,10 @@ class InputClaimsTest extends ConsumersOfAGroup {
     void anInputComesAgainAfterItsGroupWentBack() {
         Claim.Held held = claim(receive(false).messages().get(0));
         assertThat(store(held, "a")).isEqualTo(Outcome.DONE);
-        List<Deletion> answers = new ArrayList<>();
+        List<Proposals.Outcome<?>> answers = new ArrayList<>();
         consuming.seek("g", 1, Move.SEEK, Map.of(1, 0L), answers::add);
         loop.settle();
-        assertThat(answers).containsExactly(Deletion.DONE);
+        assertThat(answers).singleElement().isInstanceOf(Proposals.Outcome.Done.class);
         assertThat(receive(false).messages()).hasSize(1);
 
         held.settled().run();

@@ -6,12 +6,12 @@ import com.google.protobuf.ByteString;
 import io.argosy.broker.command.CreateTopic;
 import io.argosy.broker.command.TopicType;
 import io.argosy.broker.command.WhenFull;
-import io.argosy.broker.consume.Consuming.Deletion;
 import io.argosy.broker.consume.Consuming.Move;
 import io.argosy.broker.consume.ConsumingFixture.Sink;
 import io.argosy.broker.group.ProgressChange;
 import io.argosy.broker.group.QueueProgress;
 import io.argosy.broker.group.QueueRef;
+import io.argosy.broker.leader.Proposals.Outcome;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
@@ -68,10 +68,10 @@ class SeekInOrderTest extends ConsumersOfAGroup {
     }
 
     private void move(Move move, long offset) {
-        List<Deletion> answers = new ArrayList<>();
+        List<Outcome<?>> answers = new ArrayList<>();
         consuming.seek("g", topicId, move, Map.of(0, offset), answers::add);
         loop.settle();
-        assertThat(answers).containsExactly(Deletion.DONE);
+        assertThat(answers).singleElement().isInstanceOf(Outcome.Done.class);
     }
 
     private QueueProgress progress() {

@@ -5,11 +5,11 @@ import static io.argosy.broker.consume.ConsumingFixture.push;
 import static io.argosy.broker.consume.ConsumingFixture.receive;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.consume.Consuming.Deletion;
 import io.argosy.broker.consume.Consuming.Move;
 import io.argosy.broker.consume.ConsumingFixture.Sink;
 import io.argosy.broker.group.ProgressChange;
 import io.argosy.broker.group.QueueProgress;
+import io.argosy.broker.leader.Proposals.Outcome;
 import io.argosy.proto.v2.Code;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,8 +21,8 @@ class SeekTest {
 
     private final ConsumingFixture f = new ConsumingFixture();
 
-    private Deletion seek(long offset) {
-        List<Deletion> answers = new ArrayList<>();
+    private Outcome<?> seek(long offset) {
+        List<Outcome<?>> answers = new ArrayList<>();
         f.consuming.seek("g", TOPIC_ID, Move.SEEK, Map.of(0, offset), answers::add);
         f.loop.settle();
         return answers.get(0);
@@ -37,7 +37,7 @@ class SeekTest {
         assertThat(held.ids()).hasSize(4);
         f.pass(600_000);
 
-        assertThat(seek(0)).isEqualTo(Deletion.DONE);
+        assertThat(seek(0)).isInstanceOf(Outcome.Done.class);
 
         assertThat(f.call("c2", push("g")).ids()).containsExactlyInAnyOrder("M0-0", "M0-1");
         f.pass(60_000);
@@ -51,11 +51,11 @@ class SeekTest {
         Sink held = f.call("c1", push("g"));
         assertThat(f.acked("g", held.handle(8))).isEqualTo(Code.OK);
 
-        List<Deletion> answers = new ArrayList<>();
+        List<Outcome<?>> answers = new ArrayList<>();
         f.consuming.seek("g", TOPIC_ID, Move.SKIP, Map.of(0, 5L), answers::add);
         f.loop.settle();
 
-        assertThat(answers).containsExactly(Deletion.DONE);
+        assertThat(answers).singleElement().isInstanceOf(Outcome.Done.class);
         assertThat(f.progress(0).base()).isEqualTo(5);
         assertThat(f.progress(0).isAcked(8)).isTrue();
         assertThat(f.acked("g", held.handle(6))).isEqualTo(Code.OK);
@@ -80,10 +80,10 @@ class SeekTest {
         f.call("c1", push("g"));
         f.pass(100);
         f.raft.mode(LogOfOne.Mode.BUSY);
-        List<Deletion> answers = new ArrayList<>();
+        List<Outcome<?>> answers = new ArrayList<>();
         f.consuming.seek("g", TOPIC_ID, Move.SEEK, Map.of(0, 0L), answers::add);
         f.pass(5000);
-        assertThat(answers).containsExactly(Deletion.BUSY);
+        assertThat(answers).singleElement().isInstanceOf(Outcome.Later.class);
         Sink next = f.call("c2", push("g"));
         assertThat(next.answered()).isFalse();
 
@@ -99,7 +99,7 @@ class SeekTest {
         Sink first = f.call("c1", push("g"));
         assertThat(f.acked("g", first.handle(0))).isEqualTo(Code.OK);
 
-        assertThat(seek(0)).isEqualTo(Deletion.DONE);
+        assertThat(seek(0)).isInstanceOf(Outcome.Done.class);
 
         assertThat(f.progress(0).base()).isZero();
         assertThat(f.acked("g", first.handle(1))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
@@ -118,7 +118,7 @@ class SeekTest {
         f.publish(0, 5);
         f.call("c1", push("g"));
 
-        assertThat(seek(4)).isEqualTo(Deletion.DONE);
+        assertThat(seek(4)).isInstanceOf(Outcome.Done.class);
 
         assertThat(f.call("c1", receive("g")).ids()).containsExactly("M0-4");
         assertThat(f.progress(0).base()).isEqualTo(4);
@@ -145,7 +145,7 @@ class SeekTest {
         f.raft.lead(1, false);
         f.loop.settle();
 
-        assertThat(seek(4)).isEqualTo(Deletion.NOT_LEADER);
+        assertThat(seek(4)).isInstanceOf(Outcome.NotLeader.class);
         assertThat(f.progress(0).base()).isZero();
     }
 }

@@ -9,7 +9,6 @@ import io.argosy.broker.command.GroupSettings;
 import io.argosy.broker.command.TopicSettings;
 import io.argosy.broker.command.TopicType;
 import io.argosy.broker.command.WhenFull;
-import io.argosy.broker.consume.Consuming.Deletion;
 import io.argosy.broker.consume.Consuming.Move;
 import io.argosy.broker.feature.Feature;
 import io.argosy.broker.filter.Filter;
@@ -477,7 +476,7 @@ final class World {
         }
         judge().seeks(groupName, topic);
         at.get().leading().consuming().seek(groupName, view.get().topicId(), Move.SEEK, offsets, outcome -> {
-            if (outcome == Deletion.DONE) {
+            if (outcome.isDone()) {
                 judge().sought(groupName, topic, offsets);
             }
         });
