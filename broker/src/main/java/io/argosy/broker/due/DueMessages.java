@@ -114,7 +114,7 @@ public final class DueMessages implements AutoCloseable {
         boolean leads = leadership.view().self();
         if (leads != leading) {
             leading = leads;
-            // A snapshot may have brought messages meanwhile, and told nobody.
+            // A snapshot may have brought messages meanwhile, without a call of held().
             lookedTo = BEGINNING;
             comparisonsLeft = COMPARISONS_MAX;
         }

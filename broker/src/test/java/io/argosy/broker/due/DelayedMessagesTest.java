@@ -42,15 +42,21 @@ import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.proto.v2.TransactionResolution;
+import io.argosy.raft.Entry;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -60,6 +66,7 @@ class DelayedMessagesTest implements Leadership {
     private InMemoryStateStore store = new InMemoryStateStore();
     private LeaderUnderTest leader = new LeaderUnderTest(store);
     private final List<Task> tasks = new ArrayList<>();
+    private final List<Runnable> leadershipListeners = new ArrayList<>();
     private long tasksGiven;
     private long term = 1;
     private boolean leads = true;
@@ -122,6 +129,7 @@ class DelayedMessagesTest implements Leadership {
     private void failOver() {
         long now = leader.nowMillis.get();
         tasks.clear();
+        leadershipListeners.clear();
         store = store.crash();
         leader = new LeaderUnderTest(store, leader.raft.entries());
         leader.nowMillis.set(now);
@@ -274,6 +282,27 @@ class DelayedMessagesTest implements Leadership {
         assertThat(leader.waiting.nextTime(0)).isEmpty();
         assertThat(end(open, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
         assertThat(delivered()).containsExactlyInAnyOrder("committed", "open");
+    }
+
+    /** Its producer gives a transaction up when it hears that there is none. */
+    @Test
+    void aNewLeaderLooksAgainBeforeItSaysThatThereIsNoSuchTransaction() {
+        raise();
+        RecallHandle id = RecallHandle.decode(half("a")).orElseThrow();
+        List<Entry> log = leader.raft.entries();
+        LeaderUnderTest elected = new LeaderUnderTest(new InMemoryStateStore(), log.subList(0, log.size() - 1));
+        Queue<Runnable> work = new ArrayDeque<>();
+        List<TransactionEnds.Ended> answers = new ArrayList<>();
+
+        new TransactionEnds("g1", elected.proposals, elected.waiting, elected.clock, work::add)
+                .end(id, true, answers::add);
+        work.remove().run();
+        elected.machine.apply(log.subList(log.size() - 1, log.size()));
+        while (!work.isEmpty()) {
+            work.remove().run();
+        }
+
+        assertThat(answers).as("so that the call is made again").containsExactly(TransactionEnds.Ended.NOT_LEADER);
     }
 
     private final WorkingMemory memory = new WorkingMemory(4 << 20);
@@ -599,6 +628,26 @@ class DelayedMessagesTest implements Leadership {
         assertThat(delivered()).hasSize(3);
     }
 
+    /** This leader was cut off, and looked past the time of a message that another one took meanwhile. */
+    @Test
+    void whatASnapshotBroughtIsDeliveredWhenTheReplicaLeadsAgain(@TempDir Path snapshot) throws IOException {
+        raise();
+        handle("first", 60_000);
+        LeaderUnderTest cutOff = leader;
+        leader = new LeaderUnderTest(new InMemoryStateStore(), cutOff.raft.entries());
+        handle("brought", 1_000);
+        leader.store.snapshot(snapshot);
+        leader = cutOff;
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN)); // Its log ends where the snapshot does.
+        pass(5_000);
+
+        lead(false);
+        leader.machine.restore(snapshot);
+        lead(true);
+
+        assertThat(delivered()).containsExactly("brought");
+    }
+
     /** A client that does not know that its message was stored sends it again. */
     @Test
     void aMessageThatIsSentAgainWaitsOnce() {
@@ -701,5 +750,14 @@ class DelayedMessagesTest implements Leadership {
     }
 
     @Override
-    public void onChange(Runnable listener) {}
+    public void onChange(Runnable listener) {
+        leadershipListeners.add(listener);
+    }
+
+    private void lead(boolean yes) {
+        leads = yes;
+        term++;
+        leadershipListeners.forEach(Runnable::run);
+        pass(0);
+    }
 }

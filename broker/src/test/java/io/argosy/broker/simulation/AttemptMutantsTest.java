@@ -6,8 +6,10 @@ import io.argosy.raft.mutants.SourceChange;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -146,26 +148,47 @@ class AttemptMutantsTest {
                         "due/DueMessages.java",
                         "waiting.scan(lookedTo, nowMillis + 1,",
                         "waiting.scan(lookedTo, nowMillis + 1000,",
-                        "due.DelayedMessagesTest.aMessageComesAtItsTimeAndNotBefore"));
+                        "due.DelayedMessagesTest.aMessageComesAtItsTimeAndNotBefore"),
+                new Mutant(
+                        "questions that a replica took before it died are not asked for hours",
+                        "due/OrphanChecks.java",
+                        "GIVEN_MILLIS = TimeUnit.SECONDS",
+                        "GIVEN_MILLIS = TimeUnit.HOURS",
+                        "due.DelayedMessagesTest.onlyWhatAProducerGotCountsAsAsked"),
+                new Mutant(
+                        "a commit right after an election hears that there is no such transaction",
+                        "due/TransactionEnds.java",
+                        "|| find(decision).isPresent();",
+                        ";",
+                        "due.DelayedMessagesTest.aNewLeaderLooksAgainBeforeItSaysThatThereIsNoSuchTransaction"),
+                new Mutant(
+                        "a replica that leads again does not look for what a snapshot brought",
+                        "due/DueMessages.java",
+                        "lookedTo = BEGINNING;\n            comparisonsLeft",
+                        "comparisonsLeft",
+                        "due.DelayedMessagesTest.whatASnapshotBroughtIsDeliveredWhenTheReplicaLeadsAgain"));
     }
 
     @ParameterizedTest
     @MethodSource("mutants")
-    void isNoticed(Mutant mutant) throws Exception {
+    void isNoticed(Mutant mutant, @TempDir Path folder) throws Exception {
         SourceChange change = new SourceChange("io.argosy.broker.", mutant.file, mutant.from, mutant.to);
         int dot = mutant.test.lastIndexOf('.');
         String test = "io.argosy.broker." + mutant.test.substring(0, dot);
+        String method = mutant.test.substring(dot + 1);
 
         if (unchanged.isEmpty()) {
             unchanged = Optional.of(change.loadUnchanged());
         }
-        assertThat(passes(unchanged.get(), test, mutant.test.substring(dot + 1)))
+        assertThat(passes(unchanged.get(), test, method, folder.resolve("unchanged")))
                 .as("without the mutant")
                 .isTrue();
-        assertThat(passes(change.load(), test, mutant.test.substring(dot + 1))).isFalse();
+        assertThat(passes(change.load(), test, method, folder.resolve("changed")))
+                .isFalse();
     }
 
-    private static boolean passes(ClassLoader classes, String testClass, String method) throws Exception {
+    /** @param folder for a test that takes one */
+    private static boolean passes(ClassLoader classes, String testClass, String method, Path folder) throws Exception {
         Class<?> type = classes.loadClass(testClass);
         Constructor<?> constructor = type.getDeclaredConstructor();
         constructor.setAccessible(true);
@@ -177,9 +200,12 @@ class AttemptMutantsTest {
                     before.invoke(test);
                 }
             }
-            Method run = type.getDeclaredMethod(method);
+            Method run = Stream.of(type.getDeclaredMethods())
+                    .filter(each -> each.getName().equals(method))
+                    .findFirst()
+                    .orElseThrow();
             run.setAccessible(true);
-            run.invoke(test);
+            run.invoke(test, run.getParameterCount() == 0 ? new Object[0] : new Object[] {folder});
             return true;
         } catch (InvocationTargetException failed) {
             if (failed.getCause() instanceof AssertionError) {
