@@ -35,7 +35,7 @@ With --judge the leading floor of the broker runs with clients and operators, an
                 change nothing leaves them as they were
 
 PLAN overrules what a seed draws (default for each: the seed draws it):
-  --shape five  5 voters, 60 virtual seconds, 100 requests/s: the speed in docs/testing.md is that of this shape
+  --shape five  5 voters, 60 virtual seconds, 100 requests/s, to compare the speed of the simulator
   --voters N    replicas of the group at its birth, 1 to 7
   --seconds N   virtual seconds of trouble
   --rate N      requests per virtual second

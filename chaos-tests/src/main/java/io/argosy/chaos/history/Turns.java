@@ -9,8 +9,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * When consumers worked on messages of message groups. In each consumer group one message of a message group is in work at a time,
- * whichever consumer has it. Times are nanoseconds since the run began.
+ * When consumers worked on messages of message groups. In each consumer group one message of a message group is in work
+ * at a time, whichever consumer has it. Times are nanoseconds since the run began.
+ *
+ * <p>A second copy may come in between only where docs/guarantees.md allows it: the client was killed or stood still,
+ * or the message was handed out while a leader, a connection or a client broke. What was handed out while all was well
+ * stays with its consumer.
  */
 @SuppressWarnings("EnumOrdinal") // Numbers live no longer than a run.
 final class Turns {

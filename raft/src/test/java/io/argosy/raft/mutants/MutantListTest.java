@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Whether every mutant still fits its source; killing them takes longer, see docs/testing.md. */
+/** Whether every mutant still fits its source; killing them takes longer, see docs/running-tests.md. */
 class MutantListTest {
 
     private static final Path MODULE = Path.of("");

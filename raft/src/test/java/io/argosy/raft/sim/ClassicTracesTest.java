@@ -16,7 +16,19 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Traces that once broke Raft implementations, played by whole replicas with their disks and links; after each event
- * all rules are checked. Others are scripts of the core: docs/testing.md names them.
+ * all rules are checked. These are played here or by scripts of the core:
+ *
+ * <ul>
+ *   <li>figure 8 of the paper: {@code copiesOfAnOlderTermDoNotCommit},
+ *       {@code whatAMajorityHasOfAnOlderTermMayStillBeReplaced}
+ *   <li>single-server change: {@code theSingleServerBugEndsAtTheNewLeadersFirstChange},
+ *       {@code singleServerBugEndsAtTheNewLeadersFirstChange}
+ *   <li>append ABA: {@code requestOfTheSameTermDoesNotAttestWhatReplacedItsTail},
+ *       {@code durabilityOfReplacedEntriesDoesNotCountForTheirSuccessors}
+ *   <li>read-index retry: {@code retriedReadIsNotConfirmedByAnswersToTheFirst}
+ *   <li>pre-vote with check-quorum: {@code whoReturnsWithAHigherTermFollowsAndTheGroupGoesOn},
+ *       {@code replicaThatWasCutOffComesBackWithoutDeposingTheLeader}
+ * </ul>
  */
 @ExtendWith(SilentReplicas.class)
 class ClassicTracesTest {

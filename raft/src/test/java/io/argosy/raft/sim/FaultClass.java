@@ -2,21 +2,37 @@ package io.argosy.raft.sim;
 
 /** Kinds of trouble. Each seed leaves some of them out: with everything on at once, nothing makes progress. */
 public enum FaultClass {
+    /** Messages are lost. Delays are exponential, so many overtake each other. */
     LOSS,
+    /** Messages come twice. */
     DUPLICATION,
+    /** One replica, halves, random graphs, a ring, one link; both ways or one way. Streams notice late or never. */
     PARTITION,
+    /** A link holds everything back, and bursts. */
     CLOG,
+    /** An append stream breaks, and opens with a new session. */
     STREAM_BREAK,
+    /** The process dies, perhaps in the middle of a batch of writes. Pages that it wrote stay in memory. */
     KILL,
+    /** The machine dies: each unsynced sector is old, new or garbage, and unsynced names are old or new. */
     POWER_LOSS,
+    /** The process stops for up to 5 s. */
     PAUSE,
+    /** Clocks drift by up to 1 %, and jump ahead. */
     CLOCK,
+    /** The disk hangs for up to 3 s. */
     DISK_STALL,
+    /** One operation fails. A failed force drops its pages, and the next one succeeds as if nothing had happened. */
     DISK_ERROR,
+    /** Bits flip in any file, live or at rest, on a minority that the seed chose once (the fault atlas). */
     BIT_FLIP,
+    /** Reads are slow. */
     READ_DELAY,
+    /** The state machine hangs. */
     APPLY_STALL,
+    /** The log loses its oldest segments as soon as all replicas have them. */
     TRIM,
+    /** Most of the replicas die at one moment. */
     RESTART_ALL,
     /** Leadership is handed over on request, again and again. */
     TRANSFER,
@@ -30,15 +46,22 @@ public enum FaultClass {
     BREAK_OFF,
     /** Parts of snapshots and of fetched log come with a flipped bit. */
     GARBLE,
-    /** Replicas are added, promoted and removed, the leader too. */
+    /** Replicas are added, promoted and removed, the leader too, down to one voter and up again. */
     MEMBERSHIP,
-    /** A disk is replaced by an empty one: a stranger with a used name, until another replica takes its place. */
+    /**
+     * A voter's disk is replaced by an empty one, where every membership in force survives that. It is a stranger with
+     * a used name until another replica takes its place.
+     */
     WIPE,
-    /** Sectors that were meant for one place of the log lie in another one. */
+    /** Sectors of one sealed file lie in another place, on the stores of the atlas. */
     MISDIRECT,
-    /** There is no space left, for a while. */
+    /** No more than 39 KiB can be written, for up to 4 s. */
     DISK_FULL,
-    /** The group acknowledges before it syncs, and its operators change that; no more than a minority loses power (D3). */
+    /**
+     * The group acknowledges before it syncs, and its operators change that. Replicas that lost power or had a disk
+     * error, and have not caught up, stay a minority (D3). Only for three and more voters whose members and disks stay:
+     * not with MEMBERSHIP, WIPE, BIT_FLIP, MISDIRECT or BREAK_OFF.
+     */
     ASYNC,
     /** The loop sleeps through ticks in which nothing comes due, as on a server: no fault, but another timing. */
     REST

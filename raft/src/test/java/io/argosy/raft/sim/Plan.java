@@ -65,7 +65,7 @@ public record Plan(
         return new Plan(seed, without, voters, seconds, rate, Optional.of(numbers));
     }
 
-    /** A shape that has a name: five, the group whose speed docs/testing.md tells. */
+    /** A shape that has a name: five, a group to compare the speed of the simulator with. */
     Plan shaped(String name) {
         if (!name.equals("five")) {
             throw new IllegalArgumentException("unknown shape " + name + ", there is: five");

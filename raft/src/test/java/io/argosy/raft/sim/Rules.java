@@ -23,7 +23,35 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The rules of docs/testing.md, E1 to E15. None looks further than a few fields, so all run after every event. */
+/**
+ * The invariants E1 to E15 of docs/raft-rules.md, 15, and those of its rules that show in a run. None looks further
+ * than a few fields, because the truth is kept on the side ({@link Promised}, {@link Checks}): so all run after every
+ * event. Of the rules this is checked:
+ *
+ * <ul>
+ *   <li>R3: no replica refuses to start on a store that was not damaged
+ *   <li>R7: each leader has a majority of votes that were really given
+ *   <li>R14: a leader commits only by an entry of its own term
+ *   <li>R17: no committed entry is cut
+ *   <li>R19: what the newest leader counts as a peer's match is synced there
+ *   <li>R23, D11: the log begins where the state ends or before; nothing is trimmed that is not durable in the
+ *       state
+ *   <li>R24, R25: a snapshot has index, term, membership and state of what was committed; no start finds it half
+ *       restored
+ *   <li>R26: no snapshot takes a committed entry away
+ *   <li>R29: after any crash a store holds all it ever synced, and its hard state
+ *   <li>R32: what is put in place of damaged or missing entries is what was there, or is committed there if the
+ *       term was lost too
+ *   <li>R33: after a crash nothing that was synced shows damage
+ *   <li>R41: nothing is applied that is not durable here
+ *   <li>R44: a read shows at least what anybody knew to be committed when it began
+ * </ul>
+ *
+ * <p>In an asynchronous group, what is written counts as synced until the machine loses power. The replica must then
+ * say that its end is unknown (D3). A store that a seed chose to damage is excused from R29 and R33, and from nothing
+ * else: what it serves is right, and in the end it is whole. If its vote or its name was hit, it rightly does not
+ * start.
+ */
 final class Rules {
 
     private Rules() {}

@@ -21,8 +21,10 @@ import java.util.function.LongSupplier;
 
 /**
  * One cluster on one thread, drawn from one seed: production replicas with their stores, on virtual time. A run has
- * three phases. Safety: load and trouble. Liveness: the trouble ends, and the cluster must lead, commit and converge in
- * bounded time. Drain: every replica must hold what was acknowledged.
+ * three phases. Safety: load and trouble, for 5 to 20 seconds. Liveness: the trouble ends; within 30 seconds a leader
+ * must commit, and within two minutes every replica must have applied everything and repaired its damage. Up to ten
+ * minutes more are granted while a leader stays and its followers make progress. Drain: every replica must hold what
+ * was acknowledged.
  */
 public final class World {
 
