@@ -17,6 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.rocketmq.client.apis.producer.Producer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,6 +57,7 @@ final class StateDamageClusterTest {
     }
 
     @Test
+    @Tag("R56")
     void replicasWhoseStateRotsMakeItAnewAndNothingIsLost() throws Exception {
         try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
             OfficialOrders orders = new OfficialOrders(cluster.endpoints());

@@ -11,6 +11,7 @@ import java.time.Instant;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Holds the arrows of ARCHITECTURE.md inside this module. Changing a rule here is a design discussion. */
@@ -92,6 +93,7 @@ class ArchitectureTest {
 
     /** R31: an error of the disk must be an exception, not a signal that kills the process. */
     @Test
+    @Tag("R31")
     void noFileIsMappedIntoMemory() {
         noClasses()
                 .should()
@@ -102,6 +104,7 @@ class ArchitectureTest {
 
     /** R47: nothing here could notice that the wall clock jumps. */
     @Test
+    @Tag("R47")
     void timeAndChanceAreGiven() {
         noClasses()
                 .should()

@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -160,6 +161,7 @@ class PublishCompactTest {
 
     /** Its producer waits for it no longer, or the newer one was another producer's: then it must not take it for stored. */
     @Test
+    @Tag("R55")
     void aBatchOlderThanTheNewestOneIsNotStoredAndNotCalledStored() {
         publish(batch(1, 3, 1, "a"));
         publish(batch(1, 3, 5, "b"));
@@ -186,6 +188,7 @@ class PublishCompactTest {
     }
 
     @Test
+    @Tag("R55")
     void sequencesSurviveARestartFlushedOrReplayed() {
         List<Entry> log;
         try (RocksStateStore store = RocksStateStore.open(folder.resolve("state"), 16 << 20)) {

@@ -13,6 +13,7 @@ import io.argosy.proto.v2.SystemProperties;
 import io.argosy.raft.Entry;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,6 +42,7 @@ class DuplicatesAcrossRestartTest {
     }
 
     @Test
+    @Tag("R55")
     void idsFlushedAndIdsReplayedAreStillKnown() {
         List<Entry> log;
         try (RocksStateStore store = open()) {

@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class QueueIndexTest {
@@ -249,6 +250,7 @@ class QueueIndexTest {
     }
 
     @Test
+    @Tag("R59")
     void whoAppliesATrimTogetherWithWhatItTrimsShowsTheSameFirstOffset() {
         createTopic(Duration.ofHours(1));
         publish(0, 10, 3);

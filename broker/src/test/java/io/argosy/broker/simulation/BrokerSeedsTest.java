@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.fail;
 import io.argosy.raft.sim.SilentReplicas;
 import io.argosy.raft.sim.Violation;
 import io.argosy.raft.sim.World;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class BrokerSeedsTest {
 
     @Test
+    @Tag("R59")
     void replicasOfTheBrokerEndInEqualStateWhateverBreaks() {
         for (long seed = Long.getLong("sim.firstSeed", 1); seed <= Long.getLong("sim.seeds", 30); seed++) {
             assertThatSeed(seed, BrokerWorkload.inMemory());

@@ -32,6 +32,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -111,6 +112,7 @@ class BrokerStateMachineTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+    @Tag("R56")
     void aReplicaThatIsKilledAgainAndAgainEndsLikeOneThatIsNot(long seed) {
         List<Entry> log = randomLog(new Random(seed), 2000);
         Replica steady = Replica.on(new InMemoryStateStore());
@@ -168,6 +170,7 @@ class BrokerStateMachineTest {
     }
 
     @Test
+    @Tag("R40")
     void aReplicaKilledOnRocksDbEndsLikeOneThatIsNot(@TempDir Path folder) {
         List<Entry> log = randomLog(new Random(77), 1200);
         Replica steady = Replica.on(new InMemoryStateStore());
@@ -197,6 +200,7 @@ class BrokerStateMachineTest {
     }
 
     @Test
+    @Tag("R59")
     void entryTimeNeverGoesBack() {
         LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
         leader.commit(new CreateTopic(1000, "t", 1, Duration.ofHours(1)));
@@ -209,6 +213,7 @@ class BrokerStateMachineTest {
     }
 
     @Test
+    @Tag("R60")
     void anEntryThatNobodyKnowsStopsTheReplica() {
         LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
         ByteBuffer unknownKind = ByteBuffer.allocate(10).put(0, (byte) 99);

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -101,6 +102,7 @@ class StateStoreContractTest {
 
         /** R40: between the state and its index there is no moment that a flush could strike (etcd 13766). */
         @Test
+        @Tag("R40")
         void aFlushWhileOthersWriteKeepsAStateWithItsOwnIndex() {
             long index = 0;
             for (int round = 0; round < 10; round++) {

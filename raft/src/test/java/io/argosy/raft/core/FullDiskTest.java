@@ -10,9 +10,11 @@ import io.argosy.raft.Role;
 import io.argosy.raft.core.Message.HeartbeatResponse;
 import io.argosy.raft.core.Message.TimeoutNow;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A replica whose disk is full refuses new entries; one that has room leads (R35). */
+@Tag("R35")
 class FullDiskTest {
 
     private static void tickAnswered(CoreUnderTest one, long millis, boolean othersFull) {

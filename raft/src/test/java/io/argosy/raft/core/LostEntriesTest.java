@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Entries that are lost on a disk and not known to be committed (docs/raft-rules.md, 9). */
@@ -541,6 +542,7 @@ class LostEntriesTest {
         }
 
         @Test
+        @Tag("R26")
         void aSnapshotBehindWhichTheStateHasGoneOnMeanwhileIsOfNoUse() {
             CoreUnderTest one = followerThatCommittedAllOfFive();
             one.core.damaged(List.of(new LostRange(4, 4, true, false)));

@@ -43,6 +43,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -128,6 +129,7 @@ class MembershipTest {
 
         /** R49, the single-server bug: without it two leaders can each change the old membership and both commit. */
         @Test
+        @Tag("R49")
         void nothingChangesBeforeAnEntryOfTheTermIsCommitted() {
             CoreUnderTest one = CoreUnderTest.leaderOfThree();
             one.core.peerReset(FOUR, 14);
@@ -141,6 +143,7 @@ class MembershipTest {
 
         /** R50. */
         @Test
+        @Tag("R50")
         void oneChangeAtATime() {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
             change(one, new AddLearner(FOURTH));
@@ -154,6 +157,7 @@ class MembershipTest {
 
         /** R50: in force when appended, at the leader as at a follower. */
         @Test
+        @Tag("R50")
         void membershipIsInForceOnceAppended() {
             CoreUnderTest leader = CoreUnderTest.establishedLeader();
             CoreUnderTest follower = CoreUnderTest.of(TWO, 3, 1, 0, 1);
@@ -171,6 +175,8 @@ class MembershipTest {
 
         /** R50: a truncation puts the membership before back in force, also if it was restored from the disk. */
         @Test
+        @Tag("R20")
+        @Tag("R50")
         void truncationUndoesAMembership() {
             Membership four = group(3).withLearner(FOURTH);
             RestoredState three = restored(3, 2, 0, 2, 2);
@@ -208,6 +214,7 @@ class MembershipTest {
 
         /** R37. */
         @Test
+        @Tag("R37")
         void idOfARemovedReplicaIsNeverGivenAgain() {
             CoreUnderTest one = leaderWithLearner();
             change(one, new Remove(FOUR));
@@ -221,6 +228,7 @@ class MembershipTest {
 
         /** R36. */
         @Test
+        @Tag("R36")
         void idOrStoreOfAMemberIsNotGivenToAnother() {
             CoreUnderTest one = leaderWithLearner();
 
@@ -411,6 +419,7 @@ class MembershipTest {
 
         /** R51: four members, but two of the three voters still commit, and the learner is none of them. */
         @Test
+        @Tag("R51")
         void learnerCountsForNoMajority() {
             CoreUnderTest one = leaderWithLearner();
 
@@ -466,6 +475,7 @@ class MembershipTest {
 
         /** R53: neither by silence, nor because a leader asks, nor because the leader died. */
         @Test
+        @Tag("R53")
         void learnerNeverCampaigns() {
             CoreUnderTest four = new CoreUnderTest(config(FOUR), restored(3, 1, 0, 1));
             four.receive(ONE, append(1, 2, 1, 2, List.of(configEntry(3, 1, group(3).withLearner(FOURTH)))));
@@ -539,6 +549,7 @@ class MembershipTest {
 
         /** R51: it got all that was there a second ago, but too much was written since. */
         @Test
+        @Tag("R51")
         void learnerThatLacksMoreThanAThousandEntriesIsNotPromoted() {
             CoreUnderTest one = leaderWithLearner();
             for (int i = 0; i < 1_001; i++) {
@@ -555,6 +566,7 @@ class MembershipTest {
 
         /** R51: close enough in entries, but not what was there a second ago and more. */
         @Test
+        @Tag("R51")
         void learnerThatStandsStillIsNotPromoted() {
             CoreUnderTest one = leaderWithLearner();
             one.propose(10);
@@ -642,6 +654,7 @@ class MembershipTest {
 
         /** R46: two of three had not answered; of two, one is enough beside the leader. */
         @Test
+        @Tag("R46")
         void waitingReadsAreJudgedAgainWhenTheQuorumShrinks() {
             CoreUnderTest one = leaderWithLearner();
             change(one, new Promote(FOUR));
@@ -661,6 +674,7 @@ class MembershipTest {
 
         /** R52: its own copy doesn't count for its removal; once that is committed it hands over and leaves. */
         @Test
+        @Tag("R52")
         void removedLeaderCommitsWithoutItselfThenHandsOverAndLeaves() {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
 
@@ -684,6 +698,7 @@ class MembershipTest {
 
         /** R52, found by simulation: without it {1, 2} hangs when only 1 holds the entry that removes 1. */
         @Test
+        @Tag("R52")
         void replicaWhoseOwnRemovalIsNotCommittedLeadsWithoutItsOwnVoteToCommitIt() {
             RestoredState state = new RestoredState(
                     new HardState(1, Optional.empty()),
@@ -712,6 +727,7 @@ class MembershipTest {
         /** R52, found by simulation (2002200): the same after a start that knows of nothing that it is committed. */
         @ParameterizedTest
         @ValueSource(longs = {0, 1, 2})
+        @Tag("R52")
         void replicaThatForgotWhatIsCommittedLeadsToCommitItsOwnRemoval(long applied) {
             RestoredState state = new RestoredState(
                     new HardState(1, Optional.empty()),
@@ -830,6 +846,7 @@ class MembershipTest {
 
     /** The trace of the single-server bug (raft-dev, 2015), with the rule that ends it (R49). */
     @Test
+    @Tag("R49")
     void singleServerBugEndsAtTheNewLeadersFirstChange() {
         Membership withFive =
                 new Membership(new UUID(1, 1), fourVoters()).withLearner(new Member(new ReplicaId(5), new UUID(7, 5)));
@@ -867,6 +884,7 @@ class MembershipTest {
     }
 
     @Nested
+    @Tag("R13")
     class Transfers {
 
         private Reason refusal(CoreUnderTest one, ReplicaId target) {

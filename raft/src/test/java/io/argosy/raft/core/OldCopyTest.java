@@ -17,9 +17,11 @@ import io.argosy.raft.core.Message.Refusal;
 import io.argosy.raft.core.Message.VoteResponse;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A replica whose folder was put back from an older copy: it lacks entries that it has acknowledged (R36). */
+@Tag("R36")
 class OldCopyTest {
 
     /** Entries 1 and 2 are in the copy. Replica 2 leads term 3 and has heard of entry 5 from this one. */
@@ -55,6 +57,7 @@ class OldCopyTest {
 
     /** R18: entries 3 and 4 of the copy were another leader's, and never committed. */
     @Test
+    @Tag("R18")
     void heartbeatCommitsNothingThatThisLeaderDidNotVerify() {
         CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 2, 2);
         one.receive(THREE, append(2, 4, 2, 2, List.of()));

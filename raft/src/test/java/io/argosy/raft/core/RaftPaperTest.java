@@ -40,6 +40,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -65,6 +66,7 @@ class RaftPaperTest {
 
         /** R1. */
         @Test
+        @Tag("R1")
         void voteRequestsLeaveOnlyOnceTheOwnVoteIsDurable() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
             one.tickUntil(Role.PRE_CANDIDATE, 700);
@@ -132,6 +134,7 @@ class RaftPaperTest {
 
         /** R6. */
         @Test
+        @Tag("R6")
         void sameCandidateIsGrantedAgain() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
             one.receive(TWO, vote(5, 2, 4));
@@ -145,6 +148,7 @@ class RaftPaperTest {
 
         /** Raft paper, 5.5: a request or its answer may be lost, and this vote be needed. */
         @Test
+        @Tag("R6")
         void candidateAsksAgainWhoHasNotAnswered() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
             one.tickUntil(Role.PRE_CANDIDATE, 700);
@@ -167,6 +171,7 @@ class RaftPaperTest {
         }
 
         @Test
+        @Tag("R6")
         void lateAnswerToAnEarlierRoundDoesNotKeepItsVoterFromBeingAskedAgain() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
             one.tickUntil(Role.PRE_CANDIDATE, 700);
@@ -189,6 +194,7 @@ class RaftPaperTest {
 
         /** R7. */
         @Test
+        @Tag("R7")
         void higherTermInAnAnswerIsNeverAGrant() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
             one.tickUntil(Role.PRE_CANDIDATE, 700);
@@ -217,6 +223,7 @@ class RaftPaperTest {
 
         /** R8. */
         @Test
+        @Tag("R8")
         void higherTermIsAdoptedEvenIfTheVoteIsRefusedForAStaleLog() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4, 4);
 
@@ -242,6 +249,7 @@ class RaftPaperTest {
 
         /** R12, thesis 4.2.3. */
         @Test
+        @Tag("R12")
         void voterThatHearsALeaderRefusesAndKeepsItsTerm() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
 
@@ -270,6 +278,7 @@ class RaftPaperTest {
 
         /** R13: a candidate whom the leader asked to campaign is not held back by stickiness. */
         @Test
+        @Tag("R13")
         void transferOverridesStickiness() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
 
@@ -296,6 +305,7 @@ class RaftPaperTest {
 
         /** R9. */
         @Test
+        @Tag("R9")
         void leaderOfALowerTermIsToldTheHigherOne() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 7, 0, 4);
 
@@ -371,6 +381,7 @@ class RaftPaperTest {
 
         /** R48. */
         @Test
+        @Tag("R48")
         void ownPauseIsNotSilenceOfTheLeader() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
 
@@ -517,6 +528,7 @@ class RaftPaperTest {
 
         /** R15. */
         @Test
+        @Tag("R15")
         void newLeaderAppendsANoOpAtOnce() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
             one.core.peerReset(TWO, 12);
@@ -596,6 +608,7 @@ class RaftPaperTest {
 
         /** R28. */
         @Test
+        @Tag("R28")
         void windowIsFullAgainWhateverWasAnsweredOrRefused() {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
             SplittableRandom random = new SplittableRandom(3);
@@ -653,6 +666,7 @@ class RaftPaperTest {
 
         /** R1, R29: what may leave when. */
         @Test
+        @Tag("R29")
         void followerAcknowledgesOnlyWhatIsDurable() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
 
@@ -725,6 +739,7 @@ class RaftPaperTest {
 
         /** R16. */
         @Test
+        @Tag("R16")
         void conflictIsCutExactlyWhereTermsDiffer() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 2, 2, 3, 3);
 
@@ -739,6 +754,7 @@ class RaftPaperTest {
 
         /** R17. */
         @Test
+        @Tag("R17")
         void conflictWithACommittedEntryStopsTheReplica() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4, 4);
             one.receive(TWO, append(4, 3, 4, 3, List.of()));
@@ -750,6 +766,7 @@ class RaftPaperTest {
 
         /** R18. */
         @Test
+        @Tag("R18")
         void followerCommitsNoFurtherThanTheMessageVerified() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 2, 2, 3);
 
@@ -762,6 +779,7 @@ class RaftPaperTest {
 
         /** R19. */
         @Test
+        @Tag("R19")
         void refusalsAndOldAnswersMoveNeitherMatchNorCommit() {
             CoreUnderTest one = CoreUnderTest.leaderOfThree();
             one.settle();
@@ -776,6 +794,7 @@ class RaftPaperTest {
 
         /** R27. */
         @Test
+        @Tag("R27")
         void answersOfAnOlderStreamAreIgnored() {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
             one.propose(10);
@@ -824,6 +843,7 @@ class RaftPaperTest {
 
         /** R22. */
         @Test
+        @Tag("R22")
         void failedReadOfTheLogSendsNothingToTheFollower() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4, 4, 4);
             one.core.peerReset(TWO, 12);
@@ -862,6 +882,7 @@ class RaftPaperTest {
 
         /** R11: they were asked for by a leader, and would leave in a term that this replica does not lead. */
         @Test
+        @Tag("R11")
         void entriesReadForALeadershipThatEndedAreNotSent() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4, 4, 4);
             one.core.peerReset(TWO, 12);
@@ -985,6 +1006,7 @@ class RaftPaperTest {
 
         /** R21. */
         @Test
+        @Tag("R21")
         void appendWhosePredecessorWasTrimmedIsAMatch() {
             CoreUnderTest one = new CoreUnderTest(
                     config(ONE),
@@ -1006,6 +1028,7 @@ class RaftPaperTest {
 
         /** R36: with asynchronous flush a machine can lose what it confirmed; it must not count for it. */
         @Test
+        @Tag("R36")
         void peerThatLostWhatItConfirmedStartsAgainBelow() {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
 
@@ -1106,6 +1129,7 @@ class RaftPaperTest {
 
         /** R14, Raft paper, figure 8: an entry of an older term on a majority may still be replaced. */
         @Test
+        @Tag("R14")
         void copiesOfAnOlderTermDoNotCommit() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 3, 0, 2);
             one.core.peerReset(TWO, 12);
@@ -1123,6 +1147,7 @@ class RaftPaperTest {
 
         /** R39. */
         @Test
+        @Tag("R39")
         void durabilityOfReplacedEntriesDoesNotCountForTheirSuccessors() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0);
             one.receive(TWO, append(2, 1, 0, 0, entries(2, 2, 2, 2)));
@@ -1144,6 +1169,7 @@ class RaftPaperTest {
 
         /** R39: the same within one term, where the term of the request says nothing. */
         @Test
+        @Tag("R20")
         void requestOfTheSameTermDoesNotAttestWhatReplacedItsTail() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 1, 0);
             one.receive(TWO, append(2, 1, 0, 0, entries(2, 1, 1)));
@@ -1158,6 +1184,7 @@ class RaftPaperTest {
 
         /** R41. */
         @Test
+        @Tag("R41")
         void groupOfOneAnswersOnlyAfterItsOwnDisk() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 1, 0, 0);
             one.tickUntil(Role.CANDIDATE, 700);
@@ -1181,6 +1208,7 @@ class RaftPaperTest {
 
         /** R44. */
         @Test
+        @Tag("R45")
         void readIsConfirmedByARoundThatBeganAfterIt() {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
 
@@ -1198,6 +1226,7 @@ class RaftPaperTest {
 
         /** R44: the retry of a request is a round of its own; answers that were under way before don't confirm it. */
         @Test
+        @Tag("R44")
         void retriedReadIsNotConfirmedByAnswersToTheFirst() {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
             one.core.requestRead(7);
@@ -1290,6 +1319,7 @@ class RaftPaperTest {
     class Disks {
 
         @Test
+        @Tag("R34")
         void leaderWhoseDiskStallsResignsToAHealthyPeer() {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
 
@@ -1340,6 +1370,7 @@ class RaftPaperTest {
 
         /** R32: a damaged store votes by the log that it had, but does not lead. */
         @Test
+        @Tag("R32")
         void damagedStoreVotesButDoesNotLead() {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
 
@@ -1378,6 +1409,7 @@ class RaftPaperTest {
         }
 
         @Test
+        @Tag("R36")
         void storeWhoseIdTheMembershipGivesToAnotherIsInert() {
             RestoredState member = restored(3, 4, 0, 4);
             List<Member> others = List.of(new Member(ONE, new UUID(7, 99)), new Member(TWO, new UUID(7, 2)));
@@ -1428,6 +1460,7 @@ class RaftPaperTest {
 
         /** R57. */
         @Test
+        @Tag("R57")
         void termAtTheEndOfItsRangeStopsTheReplica() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, Long.MAX_VALUE, 0).following(Long.MAX_VALUE);
 
@@ -1437,6 +1470,7 @@ class RaftPaperTest {
 
         /** R57. */
         @Test
+        @Tag("R57")
         void indexAtTheEndOfItsRangeStopsTheReplica() {
             long last = Long.MAX_VALUE - 1;
             CoreUnderTest one = new CoreUnderTest(

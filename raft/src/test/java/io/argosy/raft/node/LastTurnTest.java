@@ -14,9 +14,11 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Calls that reach a replica while it stops. */
+@Tag("R58")
 class LastTurnTest {
 
     private static final ReplicaId SELF = new ReplicaId(1);

@@ -23,6 +23,7 @@ import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the writer reports as persisted survives a loss of power right after the report (D3). */
@@ -161,6 +162,7 @@ class LogWriterTest {
 
     /** R5: a crash must not leave an entry of a term that the hard state does not know. */
     @Test
+    @Tag("R5")
     void aTermIsOnDiskBeforeItsFirstEntryWhereverThePowerFails() throws IOException {
         for (int seed = 0; seed < 10; seed++) {
             boolean finished = false;

@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -129,6 +130,7 @@ class RaftServerTest {
     }
 
     @Test
+    @Tag("R54")
     void aLeaderThatIsCutOffStopsLeadingAndItsUncommittedProposalsAreDecidedWhenItReturns() throws IOException {
         try (Replicas replicas = three().born()) {
             int old = replicas.leader();
@@ -178,6 +180,7 @@ class RaftServerTest {
     }
 
     @Test
+    @Tag("R45")
     void aLeaderWithoutFollowersAnswersNoReads() throws IOException {
         try (Replicas replicas = three().born()) {
             int leader = replicas.leader();
@@ -290,6 +293,8 @@ class RaftServerTest {
     // Trouble
 
     @Test
+    @Tag("R2")
+    @Tag("R30")
     void aFailedFsyncStopsTheReplicaAndNothingIsAcknowledgedAfterIt() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
         try (Replicas replicas =
@@ -312,6 +317,7 @@ class RaftServerTest {
     }
 
     @Test
+    @Tag("R42")
     void aStateMachineThatThrowsStopsItsReplica() throws IOException {
         try (Replicas replicas = Replicas.inMemory(folder, 1, network).born()) {
             CompletableFuture<ProposeResult> result = Replicas.propose(replicas.node(1), "poison");
@@ -361,6 +367,7 @@ class RaftServerTest {
     }
 
     @Test
+    @Tag("R35")
     void aDiskThatIsFullMakesProposalsBusyAndRecoversWhenThereIsSpace() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
         disk.quota(24 << 20);
@@ -388,6 +395,7 @@ class RaftServerTest {
     }
 
     @Test
+    @Tag("R35")
     void aLeaderWithAFullDiskHandsOverToOneWithRoom() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
         disk.quota(24 << 20);
@@ -422,6 +430,7 @@ class RaftServerTest {
     }
 
     @Test
+    @Tag("R62")
     void aLeaderWithAWrongClockHandsOver() throws IOException {
         try (Replicas replicas = Replicas.inMemory(folder, 3, network).born()) {
             replicas.commit("first");
@@ -456,6 +465,7 @@ class RaftServerTest {
 
     /** R36: what the old copy lacks is not lost, and the replica catches up with the others. */
     @Test
+    @Tag("R36")
     void aFolderThatWasPutBackFromAnOlderCopyIsBroughtUp() throws IOException {
         try (Replicas replicas = three().born()) {
             replicas.commit("first");
@@ -488,6 +498,7 @@ class RaftServerTest {
     }
 
     @Test
+    @Tag("R54")
     void proposalsThatAreNotDecidedAtCloseAreIndeterminateAndLaterOnesRefused() throws IOException {
         try (Replicas replicas = three().born()) {
             int leader = replicas.leader();
@@ -506,6 +517,7 @@ class RaftServerTest {
 
     /** R58. */
     @Test
+    @Tag("R58")
     void stoppingDoesNotWaitForAStateMachineThatHangs() throws IOException {
         try (Replicas replicas = Replicas.inMemory(folder, 1, network).born()) {
             RaftServer node = replicas.node(1);
@@ -526,6 +538,7 @@ class RaftServerTest {
 
     /** R58: a callback may wait for a thread that calls the replica. */
     @Test
+    @Tag("R58")
     void othersCallTheReplicaWhileACallbackRuns() throws IOException {
         try (Replicas replicas = Replicas.inMemory(folder, 1, network).born()) {
             RaftServer node = replicas.node(1);

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -122,6 +123,7 @@ class SnapshotTest {
     }
 
     @Test
+    @Tag("R26")
     void aFollowerIsBroughtUpAgainAndAgain() throws Exception {
         try (Replicas replicas = three(false).born()) {
             for (int round = 0; round < 4; round++) {

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -174,6 +175,7 @@ class ClassicTracesTest {
      * leader or at a follower, or the group changes its leader over a slow write of the state.
      */
     @Test
+    @Tag("R43")
     void aStateMachineThatStandsStillCausesNoElection() {
         World world = World.calm(3, 7);
         world.runFor(1_000 * MILLI);

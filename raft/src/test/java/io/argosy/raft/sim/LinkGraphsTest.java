@@ -6,6 +6,7 @@ import io.argosy.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * one leader is not like another.
  */
 @ExtendWith(SilentReplicas.class)
+@Tag("R10")
 class LinkGraphsTest {
 
     private static final int SIZE = 5;

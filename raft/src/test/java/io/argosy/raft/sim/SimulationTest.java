@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Arrays;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -70,6 +71,7 @@ class SimulationTest {
 
     /** R61. The first seconds are left out: how the network is must be learned first. */
     @Test
+    @Tag("R61")
     void aLeaderStaysWhereOnePacketInFiveIsLost() {
         long changes = 0;
         for (int seed = 0; seed < 10; seed++) {
@@ -89,6 +91,7 @@ class SimulationTest {
 
     /** R61: as soon as it must go. */
     @Test
+    @Tag("R61")
     void aLeaderThatIsCutOffOnALossyNetworkIsReplacedWithinStatedBounds() {
         for (int seed = 0; seed < 10; seed++) {
             SimulatedCluster cluster = SimulatedCluster.of(3, seed)
@@ -107,6 +110,7 @@ class SimulationTest {
 
     /** R8, R12. */
     @Test
+    @Tag("R12")
     void replicaThatWasCutOffComesBackWithoutDeposingTheLeader() {
         SimulatedCluster cluster = SimulatedCluster.of(3, 5).withLoad(20_000_000);
         cluster.runUntil(c -> c.leader().isPresent(), 3_000).runFor(1_000);

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The store against a list, with power failures at every point (R2 to R5, R20, R23, R33, R38). */
@@ -255,6 +256,8 @@ class CrashTest {
     }
 
     @Test
+    @Tag("R20")
+    @Tag("R38")
     void logEqualsAListThroughRandomStepsAndCrashes() throws IOException {
         int crashes = 0;
         int damaged = 0;
@@ -293,6 +296,7 @@ class CrashTest {
 
     /** The same story, cut at its first, second, third ... operation. */
     @Test
+    @Tag("R38")
     void survivesAPowerFailureInEveryOperation() throws IOException {
         for (int variant = 0; variant < 4; variant++) {
             boolean finished = false;
@@ -333,6 +337,7 @@ class CrashTest {
     }
 
     @Test
+    @Tag("R4")
     void creationAndAdoptionAreAllOrNothingAtEveryOperation() throws IOException {
         for (int seed = 0; seed < 10; seed++) {
             boolean finished = false;

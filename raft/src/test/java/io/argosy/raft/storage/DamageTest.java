@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -280,6 +281,7 @@ class DamageTest {
     }
 
     @Test
+    @Tag("R3")
     void doesNotStartWithoutItsVoteOrItsName() throws IOException {
         FaultyDisk noVote = disk.copy();
         noVote.lose(FOLDER.resolve(HardStateFile.NAME));
@@ -323,6 +325,7 @@ class DamageTest {
 
     /** What was learned of the terms of damaged entries says nothing of those that came in their place. */
     @Test
+    @Tag("R20")
     void whatIsKnownOfDamagedEntriesGoesWithTheirTruncation() throws IOException {
         LocalStore store = open(disk);
         Path file = FOLDER.resolve(logs(disk).get(logs(disk).size() - 1));

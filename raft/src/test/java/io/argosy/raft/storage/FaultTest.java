@@ -22,6 +22,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Disks that return errors, fill up, and readers that run beside the writer (R22, R30, R31, R35). */
@@ -63,6 +64,7 @@ class FaultTest {
     }
 
     @Test
+    @Tag("R30")
     void anIoErrorIsFinalWhateverItStrikes() throws IOException {
         for (int n = 1; n < 30; n++) {
             disk = new FaultyDisk(random);
@@ -107,6 +109,7 @@ class FaultTest {
     }
 
     @Test
+    @Tag("R2")
     void aFailedVoteStopsTheStore() throws IOException {
         for (int n = 1; n <= 4; n++) {
             disk = new FaultyDisk(random);
@@ -492,6 +495,7 @@ class FaultTest {
      * truncation.
      */
     @Test
+    @Tag("R33")
     void aTornEndIsGoneAndNothingOfItIsFoundBehindWhatIsWrittenThere() throws IOException {
         Path file = FOLDER.resolve(Segment.name(1) + Segment.SUFFIX);
         LocalStore store = open(64 << 10);

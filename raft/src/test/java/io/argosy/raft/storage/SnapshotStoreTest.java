@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Snapshots on disk: received, published, taken over, with power failures at every operation (R23, R24, R26). */
@@ -101,6 +102,8 @@ class SnapshotStoreTest {
     }
 
     @Test
+    @Tag("R23")
+    @Tag("R24")
     void aSnapshotIsTakenOverAtOnceAtWhateverOperationThePowerFails() throws IOException {
         boolean sawOld = false;
         boolean sawPublished = false;
@@ -189,6 +192,7 @@ class SnapshotStoreTest {
     }
 
     @Test
+    @Tag("R24")
     void everyFlippedBitOfAChunkIsRefused() throws IOException {
         FaultyDisk disk = new FaultyDisk(random);
         LocalStore store = storeWithLog(disk);
@@ -206,6 +210,7 @@ class SnapshotStoreTest {
     }
 
     @Test
+    @Tag("R24")
     void aFileThatRotsBeforePublicationIsFound() throws IOException {
         FaultyDisk disk = new FaultyDisk(random);
         LocalStore store = storeWithLog(disk);
@@ -300,6 +305,7 @@ class SnapshotStoreTest {
 
     /** R25: the log of the replica that installs it begins after its index; later memberships come as entries. */
     @Test
+    @Tag("R25")
     void whatIsOfferedNamesTheMembershipOfItsOwnIndex() throws IOException {
         LocalStore store = storeWithLog(new FaultyDisk(random));
         Membership second = membership(uuid());

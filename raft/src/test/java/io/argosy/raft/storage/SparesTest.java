@@ -14,9 +14,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** New segments in the files of trimmed ones: what those held never counts again. */
+@Tag("R33")
 class SparesTest {
 
     private static final Path FOLDER = Path.of("/store");

@@ -39,6 +39,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -123,6 +124,7 @@ class GrpcPeerTransportTest {
     }
 
     @Test
+    @Tag("R62")
     void aReplicaFindsThatItsClockIsWrong() {
         clocksAhead.put(TWO, Duration.ofDays(1));
         Member third = new Member(new ReplicaId(3), UUID.randomUUID());
