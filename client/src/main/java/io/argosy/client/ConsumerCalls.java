@@ -22,6 +22,7 @@ import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.Status;
 import io.argosy.wire.grpc.Rebinding;
+import io.argosy.wire.protocol.FailureText;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -153,16 +154,23 @@ final class ConsumerCalls {
 
     /** Makes the message visible to its group after the time; the message then has its new handle. */
     CompletableFuture<ChangeInvisibleDurationResponse> changeInvisible(ReceivedMessage message, Duration invisible) {
+        return changeInvisible(message, invisible, "");
+    }
+
+    /** @param failure why a push consumer refuses the message, as {@link FailureText} says it; may be empty */
+    CompletableFuture<ChangeInvisibleDurationResponse> changeInvisible(
+            ReceivedMessage message, Duration invisible, String failure) {
+        ChangeInvisibleDurationRequest.Builder request = ChangeInvisibleDurationRequest.newBuilder()
+                .setGroup(Queue.resource(identity.namespace(), group))
+                .setTopic(Queue.resource(identity.namespace(), message.topic()))
+                .setReceiptHandle(message.receiptHandle())
+                .setMessageId(message.messageId())
+                .setInvisibleDuration(Sessions.protoDuration(invisible));
+        FailureText.into(request, failure);
         return link.ask(
                         new Target.Group(message.queue().group()),
                         MessagingServiceGrpc.getChangeInvisibleDurationMethod(),
-                        ChangeInvisibleDurationRequest.newBuilder()
-                                .setGroup(Queue.resource(identity.namespace(), group))
-                                .setTopic(Queue.resource(identity.namespace(), message.topic()))
-                                .setReceiptHandle(message.receiptHandle())
-                                .setMessageId(message.messageId())
-                                .setInvisibleDuration(Sessions.protoDuration(invisible))
-                                .build(),
+                        request.build(),
                         identity,
                         "changing the invisible duration of a message of topic " + message.topic(),
                         timeout,

@@ -16,6 +16,7 @@ import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.Settings;
 import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.VerifyMessageCommand;
+import io.argosy.wire.protocol.FailureText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -68,6 +69,7 @@ public final class PushConsumer implements AutoCloseable {
     private final MessageListener listener;
     private final int cacheMessagesMax;
     private final int receivesPerGroup;
+    private final boolean tellsFailures;
     private final ConsumerCalls calls;
     private final AckBatcher acks;
     private final Sessions sessions;
@@ -90,6 +92,7 @@ public final class PushConsumer implements AutoCloseable {
         this.cacheMessagesMax = builder.cacheMessagesMax;
         this.room = new CacheRoom(builder.cacheMessagesMax, builder.cacheBytesMax);
         this.receivesPerGroup = builder.receivesPerGroup;
+        this.tellsFailures = builder.tellsFailures;
         ClientIdentity identity = client.newIdentitySideBySide();
         this.calls = new ConsumerCalls(link, identity, builder.group, CLOSE_TIMEOUT);
         this.acks = new AckBatcher(calls);
@@ -263,11 +266,12 @@ public final class PushConsumer implements AutoCloseable {
             if (closed) {
                 return;
             }
-            if (call(message) == ConsumeResult.SUCCESS) {
+            Optional<String> refusal = call(message);
+            if (refusal.isEmpty()) {
                 acks.ack(message);
             } else {
                 Duration delay = retryDelays.after(message.deliveryAttempt());
-                calls.changeInvisible(message, delay).whenComplete((answer, failure) -> {
+                calls.changeInvisible(message, delay, refusal.get()).whenComplete((answer, failure) -> {
                     if (failure != null) {
                         log.debug("could not put back message={} reason={}", message, failure.getMessage());
                     }
@@ -278,16 +282,22 @@ public final class PushConsumer implements AutoCloseable {
         }
     }
 
-    private ConsumeResult call(ReceivedMessage message) {
+    /** @return empty if the listener succeeded; else what the server is told of its failure, which may be nothing */
+    private Optional<String> call(ReceivedMessage message) {
         try {
-            return Traces.OF_PROGRAM.in(message::trace, () -> listener.consume(message));
+            ConsumeResult result = Traces.OF_PROGRAM.in(message::trace, () -> listener.consume(message));
+            return result == ConsumeResult.SUCCESS ? Optional.empty() : Optional.of("");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return ConsumeResult.FAILURE;
+            return Optional.of(told(e));
         } catch (Exception e) {
             log.warn("listener failed message={} attempt={}", message, message.deliveryAttempt(), e);
-            return ConsumeResult.FAILURE;
+            return Optional.of(told(e));
         }
+    }
+
+    private String told(Exception thrown) {
+        return tellsFailures ? FailureText.of(thrown) : "";
     }
 
     private void done(ReceivedMessage message) {
@@ -352,7 +362,7 @@ public final class PushConsumer implements AutoCloseable {
             CompletableFuture<Status> result = new CompletableFuture<>();
             try {
                 threads.execute(() -> result.complete(Status.newBuilder()
-                        .setCode(call(message) == ConsumeResult.SUCCESS ? Code.OK : Code.FAILED_TO_CONSUME_MESSAGE)
+                        .setCode(call(message).isEmpty() ? Code.OK : Code.FAILED_TO_CONSUME_MESSAGE)
                         .build()));
             } catch (RejectedExecutionException e) {
                 result.complete(
@@ -372,6 +382,7 @@ public final class PushConsumer implements AutoCloseable {
         private int cacheMessagesMax = 1024;
         private long cacheBytesMax = 64L << 20;
         private int receivesPerGroup = 2;
+        private boolean tellsFailures = true;
         private Optional<ExecutorService> threads = Optional.empty();
 
         Builder(ArgosyClient client, String group) {
@@ -409,6 +420,15 @@ public final class PushConsumer implements AutoCloseable {
         /** Receive requests open at a time per topic and broker group, 2 by default. */
         public Builder receivesPerGroup(int count) {
             receivesPerGroup = Checks.within(count, 1, 64, "receivesPerGroup");
+            return this;
+        }
+
+        /**
+         * Whether class and text of the listener's exception go to the server, where operators see them and the dead letter keeps them. They
+         * do by default; switch it off if they may hold what must not leave the process.
+         */
+        public Builder tellFailures(boolean tell) {
+            tellsFailures = tell;
             return this;
         }
 

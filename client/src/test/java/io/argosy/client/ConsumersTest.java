@@ -10,6 +10,7 @@ import io.argosy.proto.v2.CustomizedBackoff;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.RetryPolicy;
 import io.argosy.proto.v2.Settings;
+import io.argosy.wire.protocol.FailureText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -169,8 +170,28 @@ final class ConsumersTest {
         assertThat(cluster.changes)
                 .allSatisfy(change ->
                         assertThat(change.getInvisibleDuration().getSeconds()).isIn(1L, 7L));
+        assertThat(cluster.changes)
+                .extracting(FailureText::in)
+                .containsExactlyInAnyOrder("java.lang.IllegalStateException: cannot do this one", "");
         assertThat(cluster.receives)
                 .allSatisfy(receive -> assertThat(receive.getAutoRenew()).isTrue());
+    }
+
+    @Test
+    void aPushConsumerMayKeepItsFailuresToItself() {
+        cluster.publish("t", "bad");
+        PushConsumer consumer = client.pushConsumer("g")
+                .subscribe("t")
+                .tellFailures(false)
+                .listener(message -> {
+                    throw new IllegalStateException("a secret");
+                })
+                .build();
+        try (consumer) {
+            await().until(() -> !cluster.changes.isEmpty());
+        }
+
+        assertThat(cluster.changes).extracting(FailureText::in).containsOnly("");
     }
 
     @Test

@@ -23,6 +23,7 @@ import io.argosy.proto.v2.ChangeInvisibleDurationResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueRequest;
 import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueResponse;
+import io.argosy.wire.protocol.FailureText;
 import io.argosy.wire.protocol.Statuses;
 import java.util.ArrayList;
 import java.util.List;
@@ -149,7 +150,8 @@ record AckCalls(Consuming consuming) {
             refuse(sink);
             return;
         }
-        ReceiptHandle changed = changed(handle.get(), invisibleMillis, context, room);
+        String failure = consuming.parts().attempts().failuresKept().getAsBoolean() ? FailureText.in(request) : "";
+        ReceiptHandle changed = changed(handle.get(), invisibleMillis, failure, context, room);
         room.wake();
         consuming.proposer().answer(outcome -> answer(outcome, changed, sink));
     }
@@ -194,7 +196,8 @@ record AckCalls(Consuming consuming) {
      * Push consumers never extend their time: they change it when they refuse a message. Others gain time with the same call, and
      * for them only the end of it counts.
      */
-    private ReceiptHandle changed(ReceiptHandle handle, long askedMillis, CallContext context, Room room) {
+    private ReceiptHandle changed(
+            ReceiptHandle handle, long askedMillis, String failure, CallContext context, Room room) {
         long now = consuming.parts().clock().millis();
         long nonce = consuming.term().nextNonce();
         long invisibleMillis = askedMillis;
@@ -209,7 +212,8 @@ record AckCalls(Consuming consuming) {
                                     askedMillis,
                                     context.userAgent().startsWith(NODE));
         }
-        return room.subscription.held.changeVisibility(handle, consuming.holder(context), now + invisibleMillis, nonce);
+        return room.subscription.held.changeVisibility(
+                handle, consuming.holder(context), now + invisibleMillis, nonce, failure);
     }
 
     /**

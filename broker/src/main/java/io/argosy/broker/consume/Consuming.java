@@ -104,9 +104,10 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
      * The end of attempts, and what comes then.
      *
      * @param end whether they have one: all replicas must know what follows
+     * @param failuresKept whether the log may say why a consumer refused a message
      * @param letterRetention of topics for dead letters
      */
-    public record Attempts(BooleanSupplier end, Duration letterRetention) {}
+    public record Attempts(BooleanSupplier end, BooleanSupplier failuresKept, Duration letterRetention) {}
 
     private final Parts parts;
     private final int brokerGroup;
@@ -478,6 +479,11 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
 
     Scout scout() {
         return leases.scout();
+    }
+
+    /** Whether a message is not delivered to the group again if this attempt fails. Any thread. */
+    public boolean isLastAttempt(String group, int attempt) {
+        return policies.isLast(group, attempt);
     }
 
     GroupPolicies policies() {

@@ -36,7 +36,10 @@ public enum Feature {
     AUDIT_ROOMS(8, "audit with room for each user"),
 
     /** The log names the users of clients that have messages. */
-    USERS_OF_CLIENTS(8, "clients that belong to users");
+    USERS_OF_CLIENTS(8, "clients that belong to users"),
+
+    /** The log says why a consumer refused a message. */
+    FAILURES(8, "why consumers refuse messages");
 
     /** Of the first format, which brought no feature. */
     public static final int LEVEL_FIRST = 1;

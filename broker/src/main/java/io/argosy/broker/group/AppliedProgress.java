@@ -372,6 +372,22 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         return failing;
     }
 
+    /** A message that waits for another attempt, with what its consumer said of the last one. */
+    public record Refused(int topicId, String failure) {}
+
+    /** At most so many, of the topics that are asked for. */
+    public synchronized List<Refused> refused(String name, IntPredicate ofTopic, int max) {
+        List<Refused> refused = new ArrayList<>();
+        Optional.ofNullable(groups.get(name)).map(group -> group.topics).orElse(Map.of()).entrySet().stream()
+                .filter(topic -> ofTopic.test(topic.getKey()))
+                .flatMap(topic -> topic.getValue().values().stream())
+                .forEach(queue -> queue.progress.leases().values().stream()
+                        .filter(lease -> !lease.failure().isEmpty())
+                        .limit(max - refused.size())
+                        .forEach(lease -> refused.add(new Refused(queue.key.topicId(), lease.failure()))));
+        return refused;
+    }
+
     @Override
     public synchronized List<Unread> unread(int topicId) {
         List<Unread> unread = new ArrayList<>();

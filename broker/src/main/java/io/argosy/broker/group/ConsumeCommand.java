@@ -22,7 +22,7 @@ import java.util.Optional;
  * version          1        1
  * timestampMillis  8        leader's clock, big endian
  * groups           ..       varint count, then each: varint length, UTF-8
- * clients          ..       the same
+ * texts            ..       the same: clients and failures
  * changes          ..       varint count, then each: type (1 byte) and its fields as varints unless said otherwise
  *   0 select                group (index), topic id, queue id: of the changes that follow
  *   1 opened                base
@@ -31,6 +31,8 @@ import java.util.Optional;
  *   4 advanced              offset
  *   5 pull committed        offset
  *   7 sought                base, nonce from which handles are good (8); from feature level 3 on
+ *   8 skipped               offset
+ *   9 refused               as leased, then failure (index); from feature level 8 on
  * </pre>
  *
  * @param groups names; at least those that the changes mention
@@ -49,6 +51,7 @@ public record ConsumeCommand(long timestampMillis, List<String> groups, List<Que
     private static final int PULL_COMMITTED = 5;
     private static final int SOUGHT = 7;
     private static final int SKIPPED = 8;
+    private static final int REFUSED = 9;
 
     public ConsumeCommand {
         groups = List.copyOf(groups);
@@ -98,7 +101,7 @@ public record ConsumeCommand(long timestampMillis, List<String> groups, List<Que
 
         private final CodedOutputStream out;
         private final Map<String, Integer> groups = new LinkedHashMap<>();
-        private final Map<String, Integer> clients = new LinkedHashMap<>();
+        private final Map<String, Integer> texts = new LinkedHashMap<>();
 
         Encoder(CodedOutputStream out) {
             this.out = out;
@@ -109,11 +112,14 @@ public record ConsumeCommand(long timestampMillis, List<String> groups, List<Que
             for (QueueChange change : command.changes) {
                 indexOf(change.queue().group(), groups);
                 if (change.change() instanceof ProgressChange.Leased leased) {
-                    indexOf(leased.lease().clientId(), clients);
+                    indexOf(leased.lease().clientId(), texts);
+                    if (!leased.lease().failure().isEmpty()) {
+                        indexOf(leased.lease().failure(), texts);
+                    }
                 }
             }
             writeNames(groups);
-            writeNames(clients);
+            writeNames(texts);
             writeChanges(command.changes);
             out.flush();
         }
@@ -148,15 +154,18 @@ public record ConsumeCommand(long timestampMillis, List<String> groups, List<Que
                 out.writeUInt32NoTag(acked.count());
             } else if (change instanceof ProgressChange.Leased leased) {
                 Lease lease = leased.lease();
-                out.write((byte) LEASED);
+                out.write((byte) (lease.failure().isEmpty() ? LEASED : REFUSED));
                 out.writeUInt64NoTag(leased.first());
                 out.writeUInt32NoTag(leased.count());
                 out.writeUInt32NoTag(lease.attempt());
                 out.writeUInt64NoTag(lease.visibleAtMillis());
                 out.writeFixed64NoTag(lease.nonce());
-                out.writeUInt32NoTag(indexOf(lease.clientId(), clients));
+                out.writeUInt32NoTag(indexOf(lease.clientId(), texts));
                 out.writeFixed64NoTag(lease.attemptKey());
                 out.writeBoolNoTag(lease.autoRenew());
+                if (!lease.failure().isEmpty()) {
+                    out.writeUInt32NoTag(indexOf(lease.failure(), texts));
+                }
             } else if (change instanceof ProgressChange.Opened opened) {
                 out.write((byte) OPENED);
                 out.writeUInt64NoTag(opened.base());
@@ -194,7 +203,7 @@ public record ConsumeCommand(long timestampMillis, List<String> groups, List<Que
 
         ConsumeCommand decode(long timestampMillis) throws IOException {
             List<String> groups = readNames();
-            List<String> clients = readNames();
+            List<String> texts = readNames();
             int count = in.readUInt32();
             List<QueueChange> changes = new ArrayList<>(Math.min(count, 1 << 16));
             QueueRef queue = new QueueRef("", 0, 0);
@@ -203,7 +212,7 @@ public record ConsumeCommand(long timestampMillis, List<String> groups, List<Que
                 if (type == SELECT) {
                     queue = new QueueRef(named(groups), in.readUInt32(), in.readUInt32());
                 } else {
-                    changes.add(new QueueChange(queue, change(type, clients)));
+                    changes.add(new QueueChange(queue, change(type, texts)));
                 }
             }
             return new ConsumeCommand(timestampMillis, groups, changes);
@@ -226,10 +235,11 @@ public record ConsumeCommand(long timestampMillis, List<String> groups, List<Que
             return names.get(index);
         }
 
-        private ProgressChange change(int type, List<String> clients) throws IOException {
+        private ProgressChange change(int type, List<String> texts) throws IOException {
             return switch (type) {
                 case OPENED -> new ProgressChange.Opened(in.readUInt64());
-                case LEASED -> new ProgressChange.Leased(in.readUInt64(), in.readUInt32(), lease(clients));
+                case LEASED, REFUSED ->
+                    new ProgressChange.Leased(in.readUInt64(), in.readUInt32(), lease(texts, type == REFUSED));
                 case ACKED -> new ProgressChange.Acked(in.readUInt64(), in.readUInt32());
                 case ADVANCED -> new ProgressChange.Advanced(in.readUInt64());
                 case PULL_COMMITTED -> new ProgressChange.PullCommitted(in.readUInt64());
@@ -239,14 +249,15 @@ public record ConsumeCommand(long timestampMillis, List<String> groups, List<Que
             };
         }
 
-        private Lease lease(List<String> clients) throws IOException {
+        private Lease lease(List<String> texts, boolean refused) throws IOException {
             return new Lease(
                     in.readUInt32(),
                     in.readUInt64(),
                     in.readFixed64(),
-                    named(clients),
+                    named(texts),
                     in.readFixed64(),
-                    in.readBool());
+                    in.readBool(),
+                    refused ? named(texts) : "");
         }
     }
 }

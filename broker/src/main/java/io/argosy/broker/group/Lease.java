@@ -9,12 +9,23 @@ package io.argosy.broker.group;
  * @param clientId the client that has it; empty while it waits for its next attempt
  * @param attemptKey hash of client and attempt_id of the request; 0 once it is known that the answer arrived
  * @param autoRenew the client never extends; the lease lasts while the client lives, at most until visibleAtMillis
+ * @param failure why its consumer refused it, until the next hand-out; empty if none did, or it did not say
  */
 public record Lease(
-        int attempt, long visibleAtMillis, long nonce, String clientId, long attemptKey, boolean autoRenew) {
+        int attempt,
+        long visibleAtMillis,
+        long nonce,
+        String clientId,
+        long attemptKey,
+        boolean autoRenew,
+        String failure) {
+
+    public Lease(int attempt, long visibleAtMillis, long nonce, String clientId, long attemptKey, boolean autoRenew) {
+        this(attempt, visibleAtMillis, nonce, clientId, attemptKey, autoRenew, "");
+    }
 
     public Lease visibleAt(long millis) {
-        return new Lease(attempt, millis, nonce, clientId, attemptKey, autoRenew);
+        return new Lease(attempt, millis, nonce, clientId, attemptKey, autoRenew, failure);
     }
 
     /**
@@ -23,7 +34,7 @@ public record Lease(
      * @param counts whether this was an attempt
      */
     public Lease over(boolean counts, long millis) {
-        return new Lease(counts ? attempt : attempt - 1, millis, nonce, "", 0, false);
+        return new Lease(counts ? attempt : attempt - 1, millis, nonce, "", 0, false, failure);
     }
 
     /** Some consumer got the message. */

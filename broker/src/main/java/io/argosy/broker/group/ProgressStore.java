@@ -46,6 +46,7 @@ final class ProgressStore {
     private static final byte VERSION = 1;
     private static final byte VERSION_ATTRIBUTES = 2;
     private static final byte VERSION_SOUGHT = 2;
+    private static final byte VERSION_FAILURES = 2;
     private static final byte HANDLES_FROM = 1;
     private static final byte[] MEMORY_KEY = "groups".getBytes(StandardCharsets.US_ASCII);
     private static final byte HEAD = 0;
@@ -248,18 +249,26 @@ final class ProgressStore {
     /**
      * Version (1), number of clients (varint) and their ids, then runs of equal leases until the end: first offset,
      * count, attempt, visibleAtMillis as varints, nonce (8, little endian), client index (varint), attemptKey (8, little
-     * endian), autoRenew (1).
+     * endian), autoRenew (1). Version 2, only if a lease has a failure: failures stand among the ids, and each run ends with the index
+     * of its own (varint).
      */
     private static byte[] encodeLeases(NavigableMap<Long, Lease> leases) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(64 + 8 * leases.size());
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         try {
-            out.write(VERSION);
-            Map<String, Integer> clients = new LinkedHashMap<>();
-            leases.values().forEach(lease -> clients.putIfAbsent(lease.clientId(), clients.size()));
-            out.writeUInt32NoTag(clients.size());
-            for (String client : clients.keySet()) {
-                out.writeStringNoTag(client);
+            Map<String, Integer> texts = new LinkedHashMap<>();
+            boolean failures = false;
+            for (Lease lease : leases.values()) {
+                texts.putIfAbsent(lease.clientId(), texts.size());
+                failures |= !lease.failure().isEmpty();
+            }
+            if (failures) {
+                leases.values().forEach(lease -> texts.putIfAbsent(lease.failure(), texts.size()));
+            }
+            out.write(failures ? VERSION_FAILURES : VERSION);
+            out.writeUInt32NoTag(texts.size());
+            for (String text : texts.keySet()) {
+                out.writeStringNoTag(text);
             }
             long first = 0;
             int count = 0;
@@ -272,14 +281,14 @@ final class ProgressStore {
                     continue;
                 }
                 if (current != null) {
-                    writeRun(out, first, count, current, clients.getOrDefault(current.clientId(), 0));
+                    writeRun(out, first, count, current, texts, failures);
                 }
                 first = entry.getKey();
                 count = 1;
                 current = entry.getValue();
             }
             if (current != null) {
-                writeRun(out, first, count, current, clients.getOrDefault(current.clientId(), 0));
+                writeRun(out, first, count, current, texts, failures);
             }
             out.flush();
         } catch (IOException e) {
@@ -288,26 +297,33 @@ final class ProgressStore {
         return bytes.toByteArray();
     }
 
-    private static void writeRun(CodedOutputStream out, long first, int count, Lease lease, int client)
+    private static void writeRun(
+            CodedOutputStream out, long first, int count, Lease lease, Map<String, Integer> texts, boolean failures)
             throws IOException {
         out.writeUInt64NoTag(first);
         out.writeUInt32NoTag(count);
         out.writeUInt32NoTag(lease.attempt());
         out.writeUInt64NoTag(lease.visibleAtMillis());
         out.writeFixed64NoTag(lease.nonce());
-        out.writeUInt32NoTag(client);
+        out.writeUInt32NoTag(texts.getOrDefault(lease.clientId(), 0));
         out.writeFixed64NoTag(lease.attemptKey());
         out.writeBoolNoTag(lease.autoRenew());
+        if (failures) {
+            out.writeUInt32NoTag(texts.getOrDefault(lease.failure(), 0));
+        }
     }
 
     private static void decodeLeases(byte[] value, QueueProgress progress) {
         CodedInputStream in = CodedInputStream.newInstance(value);
         try {
-            requireVersion(in.readRawByte());
-            int clientCount = in.readUInt32();
-            List<String> clients = new ArrayList<>();
-            for (int i = 0; i < clientCount; i++) {
-                clients.add(in.readString());
+            byte version = in.readRawByte();
+            if (version != VERSION_FAILURES) {
+                requireVersion(version);
+            }
+            int textCount = in.readUInt32();
+            List<String> texts = new ArrayList<>();
+            for (int i = 0; i < textCount; i++) {
+                texts.add(in.readString());
             }
             while (!in.isAtEnd()) {
                 long first = in.readUInt64();
@@ -316,9 +332,10 @@ final class ProgressStore {
                         in.readUInt32(),
                         in.readUInt64(),
                         in.readFixed64(),
-                        clients.get(in.readUInt32()),
+                        texts.get(in.readUInt32()),
                         in.readFixed64(),
-                        in.readBool());
+                        in.readBool(),
+                        version == VERSION_FAILURES ? texts.get(in.readUInt32()) : "");
                 for (long offset = first; offset < first + count; offset++) {
                     progress.restoreLease(offset, lease);
                 }

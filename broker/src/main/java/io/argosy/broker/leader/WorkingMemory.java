@@ -19,6 +19,8 @@ public final class WorkingMemory {
     public enum Use {
         /** Messages that were handed out and are not acknowledged. */
         HELD_MESSAGES("held_messages"),
+        /** Why consumers refused messages that are not handed out again yet. */
+        FAILURE_TEXTS("failure_texts"),
         /** Which messages are acknowledged that come after one that is not. */
         ACKNOWLEDGED_MESSAGES("acknowledged_messages"),
         /** Which messages of a backlog belong to which message group. */

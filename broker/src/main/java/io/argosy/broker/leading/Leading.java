@@ -129,7 +129,9 @@ public final class Leading {
                                 parts.answers,
                                 parts.memory,
                                 new Consuming.Attempts(
-                                        () -> state.features().isOn(Feature.ATTEMPTS), parts.topicDefaults.retention()),
+                                        () -> state.features().isOn(Feature.ATTEMPTS),
+                                        () -> state.features().isOn(Feature.FAILURES),
+                                        parts.topicDefaults.retention()),
                                 () -> state.features().isOn(Feature.KEPT_FILTERS),
                                 () -> state.features().isOn(Feature.USERS_OF_CLIENTS),
                                 clock),

@@ -32,6 +32,9 @@ public final class ChangeProposer {
     /** About 100 bytes each at most: an entry stays far below its limit. */
     private static final int CHANGES_PER_ENTRY = 20_000;
 
+    /** A change with a failure counts as so many: its text may have 900 bytes. */
+    private static final int FAILURE_WEIGHT = 10;
+
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final Proposals proposals;
@@ -155,8 +158,9 @@ public final class ChangeProposer {
         urgent = false;
         List<QueueChange> changes = pending;
         pending = new ArrayList<>();
-        if (changes.size() > CHANGES_PER_ENTRY) {
-            int end = endOfEntry(changes);
+        int fitting = fitting(changes);
+        if (fitting < changes.size()) {
+            int end = endOfEntry(changes, fitting);
             pending.addAll(changes.subList(end, changes.size()));
             changes = changes.subList(0, end);
             urgent = true;
@@ -173,15 +177,26 @@ public final class ChangeProposer {
         send(entry);
     }
 
+    /** How many of them one entry has room for. */
+    private static int fitting(List<QueueChange> changes) {
+        int count = 0;
+        for (int weight = 0; weight < CHANGES_PER_ENTRY && count < changes.size(); count++) {
+            boolean hasText = changes.get(count).change() instanceof ProgressChange.Leased leased
+                    && !leased.lease().failure().isEmpty();
+            weight += hasText ? FAILURE_WEIGHT : 1;
+        }
+        return count;
+    }
+
     /** What follows a seek in its queue belongs to it: a new leader must find all of it or nothing. */
-    private static int endOfEntry(List<QueueChange> changes) {
-        QueueRef queue = changes.get(CHANGES_PER_ENTRY).queue();
-        for (int i = CHANGES_PER_ENTRY; i > 0 && changes.get(i).queue().equals(queue); i--) {
+    private static int endOfEntry(List<QueueChange> changes, int fitting) {
+        QueueRef queue = changes.get(fitting).queue();
+        for (int i = fitting; i > 0 && changes.get(i).queue().equals(queue); i--) {
             if (changes.get(i).change() instanceof ProgressChange.Sought) {
                 return i;
             }
         }
-        return CHANGES_PER_ENTRY;
+        return fitting;
     }
 
     private void send(InFlight entry) {

@@ -19,8 +19,8 @@ final class Delivery {
     final long offset;
     Lease lease;
     State state = State.OUT;
-    /** How its last attempt ended. */
-    End end = End.TIME_OVER;
+    /** How its last attempt ended. Of an earlier leader's, only a failure in the lease tells that it was refused. */
+    End end;
 
     /** Its consumer may not have got it, or has not proved that it did. */
     boolean doubted;
@@ -41,6 +41,7 @@ final class Delivery {
         this.queue = queue;
         this.offset = offset;
         this.lease = lease;
+        this.end = lease.failure().isEmpty() ? End.TIME_OVER : End.REFUSED;
     }
 
     /**

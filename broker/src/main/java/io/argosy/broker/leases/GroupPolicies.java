@@ -42,7 +42,7 @@ public final class GroupPolicies {
     }
 
     /** Whether the message is not delivered again if this attempt fails. */
-    boolean isLast(String group, int attempt) {
+    public boolean isLast(String group, int attempt) {
         return attemptsEnd()
                 && attempt >= applied.settings(group).attempts().orElse(SettingsPolicy.DEFAULT.deliveryAttempts());
     }

@@ -22,7 +22,11 @@ final class HeldIndex {
             .thenComparingInt(delivery -> delivery.queue.ref.queueId())
             .thenComparingLong(delivery -> delivery.offset);
 
+    /** Of heap for a text beside its characters. */
+    private static final int TEXT_BYTES = 48;
+
     private final Share memory;
+    private final Share failures;
     /** Those that are out. */
     private final NavigableSet<Delivery> inTheirTime = new TreeSet<>(BY_TIME);
 
@@ -32,12 +36,14 @@ final class HeldIndex {
 
     HeldIndex(WorkingMemory memory) {
         this.memory = new Share(memory.of(WorkingMemory.Use.HELD_MESSAGES));
+        this.failures = new Share(memory.of(WorkingMemory.Use.FAILURE_TEXTS));
     }
 
     void add(Delivery delivery) {
         Lease lease = delivery.lease;
         count++;
         memory.take(HeldMessages.BYTES);
+        failures.take(failureBytes(lease));
         inTheirTime.add(delivery);
         if (lease.attemptKey() != 0) {
             byAttempt
@@ -54,6 +60,7 @@ final class HeldIndex {
         Lease lease = delivery.lease;
         count--;
         memory.giveBack(HeldMessages.BYTES);
+        failures.giveBack(failureBytes(lease));
         inTheirTime.remove(delivery);
         if (lease.attemptKey() != 0) {
             byAttempt.computeIfPresent(lease.attemptKey(), (key, known) -> {
@@ -64,6 +71,11 @@ final class HeldIndex {
         if (lease.autoRenew()) {
             autoRenewing.computeIfPresent(lease.clientId(), (client, before) -> before == 1 ? null : before - 1);
         }
+    }
+
+    /** Here, and in what is applied; most texts have one byte for a character. */
+    private static int failureBytes(Lease lease) {
+        return lease.failure().isEmpty() ? 0 : 2 * (TEXT_BYTES + lease.failure().length());
     }
 
     /** Its time is over; it stays held, as the memory of the attempt. */
@@ -112,7 +124,12 @@ final class HeldIndex {
         return memory.isFull();
     }
 
+    boolean hasRoomForFailures() {
+        return !failures.isFull();
+    }
+
     void close() {
         memory.close();
+        failures.close();
     }
 }

@@ -504,17 +504,19 @@ public final class HeldMessages {
      *
      * @param freshNonce for the new handle, if the change makes the old one invalid: clients that renew automatically go
      *     on using the old one
+     * @param failure why it refuses; kept if there is memory for it
      * @return the handle that is good from now on
      */
     public ReceiptHandle changeVisibility(
-            ReceiptHandle handle, String clientId, long visibleAtMillis, long freshNonce) {
+            ReceiptHandle handle, String clientId, long visibleAtMillis, long freshNonce, String failure) {
         boolean refused = handle.autoRenew();
         long nonce = refused ? handle.nonce() : freshNonce;
+        String kept = refused && index.hasRoomForFailures() ? failure : "";
         Delivery delivery = lease(
                 queue(handle.queueId()),
                 handle.offset(),
                 1,
-                new Lease(handle.attempt(), visibleAtMillis, nonce, refused ? "" : clientId, 0, false));
+                new Lease(handle.attempt(), visibleAtMillis, nonce, refused ? "" : clientId, 0, false, kept));
         delivery.end = End.REFUSED;
         delivery.doubted = false;
         consumers.survived(clientId, delivery);

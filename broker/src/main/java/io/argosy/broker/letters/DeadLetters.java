@@ -22,6 +22,7 @@ import io.argosy.proto.v2.DeadLetterQueue;
 import io.argosy.proto.v2.Message;
 import io.argosy.wire.name.AttributeRules;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.FailureText;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -46,6 +47,12 @@ public final class DeadLetters {
 
     /** User properties of a letter, beside those that the message had. */
     public static final String REASON = "DLQ_REASON";
+
+    /** What its consumer said of the last attempt, if it did. */
+    public static final String FAILURE = "DLQ_FAILURE";
+
+    /** The same without numbers and ids: letters are counted by it, and chosen by it to go back. */
+    public static final String FAILURE_KIND = "DLQ_FAILURE_KIND";
 
     public static final String ATTEMPTS = "DLQ_ATTEMPTS";
     public static final String ORIGIN_TOPIC = AttributeRules.DEAD_LETTER_ORIGIN_PREFIX + "TOPIC";
@@ -295,8 +302,15 @@ public final class DeadLetters {
     /** As it was before it became a letter. */
     private Release back(Dead dead, TopicView origin, Message letter) {
         Message.Builder message = letter.toBuilder();
-        for (String property :
-                List.of(REASON, ATTEMPTS, ORIGIN_TOPIC, ORIGIN_MESSAGE_ID, ORIGIN_QUEUE, ORIGIN_OFFSET)) {
+        for (String property : List.of(
+                REASON,
+                FAILURE,
+                FAILURE_KIND,
+                ATTEMPTS,
+                ORIGIN_TOPIC,
+                ORIGIN_MESSAGE_ID,
+                ORIGIN_QUEUE,
+                ORIGIN_OFFSET)) {
             message.removeUserProperties(property);
         }
         message.getTopicBuilder().setName(origin.name());
@@ -320,6 +334,13 @@ public final class DeadLetters {
                 .putUserProperties(ORIGIN_MESSAGE_ID, id)
                 .putUserProperties(ORIGIN_QUEUE, Integer.toString(dead.queue.queueId()))
                 .putUserProperties(ORIGIN_OFFSET, Long.toString(dead.offset));
+        String failure = dead.lease.failure();
+        if (failure.isEmpty()) {
+            // It may be the copy of an earlier letter.
+            letter.removeUserProperties(FAILURE).removeUserProperties(FAILURE_KIND);
+        } else {
+            letter.putUserProperties(FAILURE, failure).putUserProperties(FAILURE_KIND, FailureText.kind(failure));
+        }
         letter.getTopicBuilder().setName(letters.name());
         letter.getSystemPropertiesBuilder()
                 .setDeadLetterQueue(DeadLetterQueue.newBuilder().setTopic(topic).setMessageId(id));

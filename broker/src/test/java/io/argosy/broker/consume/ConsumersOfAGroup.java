@@ -33,6 +33,7 @@ import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.listener.ByteBudget;
+import io.argosy.wire.protocol.FailureText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -57,6 +58,8 @@ abstract class ConsumersOfAGroup implements Leadership, ClientLiveness {
     boolean filtersKept = true;
     /** What living clients want; empty while the leader does not know it. */
     Optional<Set<Filter>> filters = Optional.empty();
+
+    boolean failuresKept = true;
 
     final WorkingMemory memory = new WorkingMemory(64 << 20);
 
@@ -84,7 +87,7 @@ abstract class ConsumersOfAGroup implements Leadership, ClientLiveness {
                         loop,
                         new ByteBudget(64 << 20, Integer.MAX_VALUE),
                         memory,
-                        new Consuming.Attempts(() -> ends, java.time.Duration.ofDays(3)),
+                        new Consuming.Attempts(() -> ends, () -> failuresKept, java.time.Duration.ofDays(3)),
                         () -> filtersKept,
                         () -> true,
                         loop),
@@ -169,14 +172,20 @@ abstract class ConsumersOfAGroup implements Leadership, ClientLiveness {
     }
 
     Sink change(Message message, int seconds, String agent) {
+        return change(message, seconds, agent, "");
+    }
+
+    Sink change(Message message, int seconds, String agent, String failure) {
         Sink sink = new Sink();
-        ChangeInvisibleDurationRequest request = ChangeInvisibleDurationRequest.newBuilder()
+        ChangeInvisibleDurationRequest.Builder request = ChangeInvisibleDurationRequest.newBuilder()
                 .setGroup(Resource.newBuilder().setName("g"))
                 .setTopic(Resource.newBuilder().setName("orders"))
                 .setReceiptHandle(message.getSystemProperties().getReceiptHandle())
-                .setInvisibleDuration(Duration.newBuilder().setSeconds(seconds))
-                .build();
-        consuming.changeInvisibleDuration().handle(client(agent), request.toByteString(), sink);
+                .setInvisibleDuration(Duration.newBuilder().setSeconds(seconds));
+        FailureText.into(request, failure);
+        consuming
+                .changeInvisibleDuration()
+                .handle(client(agent), request.build().toByteString(), sink);
         loop.settle();
         return sink;
     }

@@ -11,6 +11,7 @@ import io.argosy.broker.command.TopicType;
 import io.argosy.broker.command.WhenFull;
 import io.argosy.broker.consume.ConsumingFixture.Sink;
 import io.argosy.broker.filter.Filter;
+import io.argosy.broker.leader.WorkingMemory;
 import io.argosy.broker.letters.DeadLetterCalls;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueRequest;
@@ -21,9 +22,11 @@ import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.raft.ProposeResult;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -63,6 +66,92 @@ class DeadLettersTest extends ConsumersOfAGroup {
         });
         assertThat(lag()).isEqualTo(2);
         assertThat(receive(true).answered()).isFalse();
+    }
+
+    private void fail(String failure) {
+        Sink sink = change(receive(true).messages().get(0), 1, "argosy-client", failure);
+        assertThat(sink.changeResponse().getStatus().getCode()).isEqualTo(Code.OK);
+    }
+
+    private Map<String, String> saidByTheLetter() {
+        assertThat(letters()).hasSize(1);
+        return letters().get(0).getUserPropertiesMap();
+    }
+
+    @Test
+    void aLetterHasTheFailureOfItsLastAttemptWhoeverLeads() {
+        attempts(2, 1);
+        publish(1);
+        fail("NoRoute: first");
+        pass(2);
+        Message last = receive(true).messages().get(0);
+        // The refusal gets into the log, and nothing after it.
+        leader.raft.hold();
+        change(last, 1, "argosy-client", "NoWeight: order\n[order-378]");
+        leader.raft.release();
+        leader.raft.refuseWith(new ProposeResult.Busy("disk full"));
+        pass(1);
+        assertThat(letters()).isEmpty();
+
+        failOver();
+        receive(true);
+        pass(11);
+
+        assertThat(saidByTheLetter())
+                .containsEntry("DLQ_REASON", "refused by its consumer")
+                .containsEntry("DLQ_FAILURE", "NoWeight: order [order-378]")
+                .containsEntry("DLQ_FAILURE_KIND", "NoWeight: order [order-#]");
+    }
+
+    @Test
+    void theFailureOfAnEarlierAttemptIsNotThatOfTheLetter() {
+        attempts(2, 1);
+        publish(1);
+        fail("NoRoute: first");
+        pass(2);
+        assertThat(receive(false).messages()).hasSize(1);
+
+        pass(11);
+
+        assertThat(saidByTheLetter())
+                .containsEntry("DLQ_REASON", "not acknowledged in time")
+                .doesNotContainKeys("DLQ_FAILURE", "DLQ_FAILURE_KIND");
+    }
+
+    /** An older replica could not read the entry. */
+    @Test
+    void untilAllReplicasKnowOfFailuresTheLogHasNone() {
+        failuresKept = false;
+        attempts(1);
+        publish(1);
+
+        fail("NoRoute");
+        pass(1);
+
+        assertThat(saidByTheLetter()).containsEntry("DLQ_REASON", "refused by its consumer");
+        assertThat(leader.raft.entries())
+                .noneMatch(entry -> StandardCharsets.ISO_8859_1
+                        .decode(entry.payload().duplicate())
+                        .toString()
+                        .contains("NoRoute"));
+    }
+
+    @Test
+    void failuresAreKeptAsFarAsThereIsMemory() {
+        WorkingMemory.Account texts = memory.of(WorkingMemory.Use.FAILURE_TEXTS);
+        attempts(2, 1);
+        publish(1);
+        fail("x".repeat(200));
+        assertThat(texts.bytes()).isGreaterThan(200);
+        pass(2);
+
+        texts.takeAnyway(memory.maxBytes() / 2);
+        fail("NoRoute");
+        texts.giveBack(memory.maxBytes() / 2);
+        pass(1);
+
+        assertThat(saidByTheLetter()).containsEntry("DLQ_ATTEMPTS", "2").doesNotContainKey("DLQ_FAILURE");
+        assertThat(texts.bytes()).isZero();
     }
 
     /** No consumer waits for messages of the group by then. */

@@ -35,11 +35,29 @@ class AppliedProgressTest {
                 List.of(
                         new QueueChange(QUEUE, new Opened(17)),
                         new QueueChange(QUEUE, new Leased(17, 32, lease)),
+                        new QueueChange(QUEUE, new Leased(18, 1, new Lease(2, 5, 6, "", 0, false, "NoRoute: \u8ba2"))),
                         new QueueChange(new QueueRef("group", 3, 6), new Acked(1L << 40, 1)),
                         new QueueChange(QUEUE, new Advanced(20)),
                         new QueueChange(QUEUE, new PullCommitted(99))));
 
         assertThat(ConsumeCommand.decode(command.encode())).isEqualTo(command);
+    }
+
+    @Test
+    void failuresAreInTheStoreAmongOtherLeases() {
+        MapStore store = new MapStore();
+        AppliedProgress applied = new AppliedProgress(store, topicId -> true, readable(0, 100));
+        Lease refused = new Lease(1, 5, 6, "", 0, false, "NoRoute");
+        Lease inWork = new Lease(1, 5, 6, "me", 0, true);
+        List<QueueChange> changes = List.of(
+                new QueueChange(QUEUE, new Opened(10)),
+                new QueueChange(QUEUE, new Leased(10, 3, inWork)),
+                new QueueChange(QUEUE, new Leased(11, 1, refused)));
+
+        apply(applied, store, new ConsumeCommand(1, List.of("group"), changes));
+
+        AppliedProgress reopened = new AppliedProgress(store, topicId -> true, readable(0, 100));
+        assertThat(reopened.copyOf(QUEUE).orElseThrow().leases().values()).containsExactly(inWork, refused, inWork);
     }
 
     @Test

@@ -1,0 +1,79 @@
+package io.argosy.wire.protocol;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
+import io.argosy.wire.name.AttributeRules;
+import java.io.IOException;
+import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class FailureTextTest {
+
+    private static String arrived(String failure) throws IOException {
+        ChangeInvisibleDurationRequest.Builder request = ChangeInvisibleDurationRequest.newBuilder();
+        FailureText.into(request, failure);
+        return FailureText.in(
+                ChangeInvisibleDurationRequest.parseFrom(request.build().toByteString()));
+    }
+
+    @Test
+    void anExceptionIsToldWithItsRootCauseOnce() {
+        IOException root = new IOException("disk full");
+
+        assertThat(FailureText.of(new IllegalStateException())).isEqualTo("java.lang.IllegalStateException");
+        assertThat(FailureText.of(new CompletionException(root)))
+                .isEqualTo("java.util.concurrent.CompletionException: java.io.IOException: disk full");
+        assertThat(FailureText.of(new IllegalStateException("no bill", new CompletionException(root))))
+                .isEqualTo("java.lang.IllegalStateException: no bill; caused by java.io.IOException: disk full");
+    }
+
+    @Test
+    void causesThatFormACircleEnd() {
+        Exception one = new Exception("one");
+        one.initCause(new Exception("other", one));
+
+        assertThat(FailureText.of(one)).startsWith("java.lang.Exception: one");
+    }
+
+    @Test
+    void whateverAClientSendsFitsIntoAProperty() throws IOException {
+        assertThat(arrived("")).isEmpty();
+        assertThat(arrived("two\r\nlines \u0001\u001b[31m\u0085")).isEqualTo("two lines  [31m");
+        for (String piece : new String[] {"x", "\u8ba2", "\ud83d\ude00", "a\n"}) {
+            String failure = arrived(piece.repeat(100_000));
+
+            assertThat(failure)
+                    .hasSizeBetween(FailureText.CHARS_MAX - 1, FailureText.CHARS_MAX)
+                    .endsWith("...");
+            assertThat(AttributeRules.property("DLQ_FAILURE", failure)).isEmpty();
+            assertThat(arrived(failure)).as("no half of a character").isEqualTo(failure);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "weight must be positive: order [order-378] | weight must be positive: order [order-#]",
+                "order A7X9 costs -10.90 at 2026-01-31T12:00:00Z | order # costs # at #",
+                "order abcdefab-abcd-4bcd-abcd-abcdefabcdef is gone | order # is gone",
+                "order_12, order12 and 1,000 more | order_#, # and # more",
+                "\u8ba2\u53554711\u4e0d\u5b58\u5728 | \u8ba2\u5355#\u4e0d\u5b58\u5728",
+                "a.s3.Store$S3Exception: try 2; caused by b.Http2Error | a.s3.Store$S3Exception: try #; caused by b.Http2Error",
+                "unknown currency XTS | unknown currency XTS"
+            })
+    void numbersAndIdsDoNotMakeAKind(String failure, String kind) {
+        assertThat(FailureText.kind(failure)).isEqualTo(kind);
+    }
+
+    @Test
+    void textsThatWereCutAtDifferentPlacesAreOfOneKind() throws IOException {
+        String rest = " is not known".repeat(100);
+
+        assertThat(FailureText.kind(arrived("order 7" + rest)))
+                .isEqualTo(FailureText.kind(arrived("order 4711471147114711" + rest)));
+    }
+}
