@@ -17,6 +17,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -80,7 +81,7 @@ final class FoundMessages implements MessageFinder, AutoCloseable {
                             .join()
                             .find(new io.argosy.broker.query.Query(
                                     query.id(),
-                                    topic.topicId(),
+                                    Set.of(topic.topicId()),
                                     query.key(),
                                     Filter.ofTags("*"),
                                     query.fromMillis(),

@@ -43,6 +43,7 @@ final class StoredMessages implements AdminParts.Messages {
                 messages,
                 state.progress(),
                 (group, topic) -> leading.clients().filters(group, topic).orElse(Set.of()),
+                leading.consuming()::isLastAttempt,
                 ground.clock);
     }
 

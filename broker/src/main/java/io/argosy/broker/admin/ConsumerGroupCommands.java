@@ -121,6 +121,9 @@ final class ConsumerGroupCommands {
                     .setAttempts(message.attempts())
                     .setUntilMillis(message.untilMillis()));
         }
+        response.addAllFailures(
+                new GroupFailures(parts.state().progress(), parts.state().topics())
+                        .of(request.getName(), new ContentRights(Operator.current())));
         for (QueueView queue : found.get().queues()) {
             response.addQueues(GroupQueueInfo.newBuilder()
                     .setTopic(topicName(queue.topicId()))

@@ -7,6 +7,7 @@ import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.access.Right;
 import io.argosy.wire.access.Right.Action;
 import io.argosy.wire.access.Right.Resource;
+import io.argosy.wire.name.ResourceNames;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
@@ -29,6 +30,12 @@ record ContentRights(Operator operator) {
         return topic.isEmpty()
                 ? operator.lacks(Action.MANAGE, Resource.CLUSTER, "")
                 : operator.lacks(Action.SUBSCRIBE, Resource.TOPIC, topic);
+    }
+
+    /** What a consumer said of a failure may quote the message, and the dead letters of its group have it. */
+    boolean readsFailures(String topic, String group) {
+        return toRead(topic).isEmpty()
+                && toRead(ResourceNames.DEAD_LETTER_PREFIX + group).isEmpty();
     }
 
     /** The message, or what is left of it for an operator that may not read it. */

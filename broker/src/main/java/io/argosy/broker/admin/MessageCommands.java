@@ -33,6 +33,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -98,12 +99,14 @@ final class MessageCommands {
         FindMessagesResponse.Builder response = FindMessagesResponse.newBuilder();
         answer(answers, response::setStatus, response::build, () -> {
             Optional<TopicView> topic = topics.topic(request.getTopic());
-            if (request.getMessageId().isEmpty() && topic.isEmpty()) {
+            if (request.getMessageId().isEmpty() && topic.isEmpty() && !isInAllTopics(request)) {
                 return TopicCommands.noSuchTopic(request.getTopic());
             }
             MessageSearch.Page page = messages.find(new Query(
                     request.getMessageId(),
-                    topic.map(TopicView::topicId).orElse(0),
+                    isInAllTopics(request)
+                            ? readableTopics()
+                            : topic.map(named -> Set.of(named.topicId())).orElse(Set.of()),
                     request.getKey(),
                     filter(request),
                     request.getFromMillis(),
@@ -113,16 +116,31 @@ final class MessageCommands {
                     request.getNext()));
             add(page.messages(), response);
             response.setNext(page.next()).setEnd(page.end());
-            if (response.getMessagesCount() > 0 || !isGuess(request.getMessageId())) {
+            if (!isGuess(request.getKey()) && (response.getMessagesCount() > 0 || !isGuess(request.getMessageId()))) {
                 response.setReadBytes(page.readBytes()).setDiskBytes(page.diskBytes());
             }
             return AdminAnswers.OK;
         });
     }
 
-    /** How much was read until then would tell a user whether there is such a message. */
-    private static boolean isGuess(String messageId) {
-        return Operator.current().isUser() && !messageId.isEmpty();
+    /** It needs no right: it looks only where the caller may search by key. */
+    static boolean isInAllTopics(FindMessagesRequest request) {
+        return request.getTopic().isEmpty() && !request.getKey().isEmpty();
+    }
+
+    /** Others are left out before the search, so that neither limit nor pages tell of them. */
+    private Set<Integer> readableTopics() {
+        ContentRights rights = new ContentRights(Operator.current());
+        return topics.all().stream()
+                .filter(topic -> rights.toSee(topic.name()).isEmpty()
+                        && rights.toRead(topic.name()).isEmpty())
+                .map(TopicView::topicId)
+                .collect(Collectors.toSet());
+    }
+
+    /** How much was read would tell a user whether some topic has a message with this id or key. */
+    private static boolean isGuess(String idOrKey) {
+        return Operator.current().isUser() && !idOrKey.isEmpty();
     }
 
     /** None beside an id: whether it finds the message would tell what is in it. */
@@ -192,7 +210,7 @@ final class MessageCommands {
         life.events().stream()
                 .filter(event -> seen.test(event.place()) && event.to().stream().allMatch(seen))
                 .filter(event -> event.group().isEmpty() || operator.seesGroup(event.group()))
-                .forEach(event -> response.addEvents(told(event)));
+                .forEach(event -> response.addEvents(told(event, rights)));
         life.fates().stream()
                 .filter(fate -> seen.test(fate.place()) && operator.seesGroup(fate.group()))
                 .forEach(fate -> response.addFates(told(fate)));
@@ -256,7 +274,7 @@ final class MessageCommands {
         return found.build();
     }
 
-    private LifeEvent told(Life.Event event) {
+    private LifeEvent told(Life.Event event, ContentRights rights) {
         LifeEvent.Builder told = LifeEvent.newBuilder()
                 .setWhat(event.what().name())
                 .setMillis(event.millis())
@@ -267,7 +285,11 @@ final class MessageCommands {
                 .setClient(event.client())
                 .setAttempt(event.attempt())
                 .setUntilMillis(event.untilMillis())
-                .setReason(event.reason());
+                .setReason(event.reason())
+                .setLast(event.last());
+        if (rights.readsFailures(name(event.place().topicId()), event.group())) {
+            told.setFailure(event.failure());
+        }
         event.to().ifPresent(place -> told.setTo(told(place)));
         event.committedMillis().ifPresent(told::setCommittedMillis);
         return told.build();
@@ -282,6 +304,7 @@ final class MessageCommands {
                 .setClient(fate.client())
                 .setUntilMillis(fate.untilMillis())
                 .addAllFilters(fate.filters())
+                .setLast(fate.last())
                 .build();
     }
 

@@ -116,7 +116,7 @@ final class OperatorCalls {
         row(
                 AdminGrpc.getFindMessagesMethod(),
                 // A condition tells what is in a message, too.
-                Needs.rights(request -> !request.getMessageId().isEmpty()
+                Needs.rights(request -> !request.getMessageId().isEmpty() || MessageCommands.isInAllTopics(request)
                         ? List.of()
                         : conditional(
                                 topic(Action.DESCRIBE, request.getTopic()),

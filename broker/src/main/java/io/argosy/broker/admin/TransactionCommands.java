@@ -14,7 +14,9 @@ import io.argosy.proto.v1.ListTransactionsRequest;
 import io.argosy.proto.v1.ListTransactionsResponse;
 import io.argosy.proto.v1.TransactionInfo;
 import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.SystemProperties;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 
 /** Transactions that have not ended. */
@@ -41,7 +43,7 @@ record TransactionCommands(AdminParts parts, InstantSource clock) {
                     .waiting()
                     .find(half.ticket())
                     .filter(message -> rights.toSee(topicName(message)).isEmpty())
-                    .ifPresent(message -> response.addTransactions(info(message, nowMillis, parked)));
+                    .ifPresent(message -> response.addTransactions(info(message, nowMillis, parked, rights)));
             return true;
         });
         response.setStatus(listed(request, response.getTransactionsCount(), more[0]));
@@ -60,17 +62,19 @@ record TransactionCommands(AdminParts parts, InstantSource clock) {
         return parts.state().topics().topic(half.topicId()).map(TopicView::name).orElse("");
     }
 
-    private TransactionInfo info(WaitingMessage half, long nowMillis, boolean parked) {
-        String id;
+    private TransactionInfo info(WaitingMessage half, long nowMillis, boolean parked, ContentRights rights) {
+        SystemProperties system;
         try {
-            id = Message.parseFrom(half.bytes()).getSystemProperties().getMessageId();
+            system = Message.parseFrom(half.bytes()).getSystemProperties();
         } catch (InvalidProtocolBufferException e) {
-            id = "";
+            system = SystemProperties.getDefaultInstance();
         }
+        String id = system.getMessageId();
         long ageMillis = Math.max(0, nowMillis - half.dueMillis());
         return TransactionInfo.newBuilder()
                 .setTopic(topicName(half))
                 .setMessageId(id)
+                .addAllKeys(rights.toRead(topicName(half)).isEmpty() ? system.getKeysList() : List.of())
                 .setAgeMillis(ageMillis)
                 .setChecks(parts.askedTransactions().checks(half))
                 .setNextCheckMillis(parts.askedTransactions().nextCheckMillis(half))

@@ -14,6 +14,7 @@ import io.argosy.broker.query.Life.Fate;
 import io.argosy.broker.query.Life.Place;
 import io.argosy.broker.query.Life.State;
 import io.argosy.broker.query.Life.What;
+import io.argosy.broker.query.LifeStory.Reader;
 import io.argosy.broker.topic.TopicView;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.session.ClientKey;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
 
 /** Tells the whole life of one message: what the log says of it, and how each consumer group stands to it now. */
 public final class Explaining {
@@ -33,17 +35,23 @@ public final class Explaining {
     private final MessageSearch messages;
     private final AppliedProgress progress;
     private final BiFunction<String, String, Set<Filter>> wanted;
+    private final BiPredicate<String, Integer> isLastAttempt;
     private final InstantSource clock;
 
-    /** @param wanted filters of the living consumers of a group, by group and topic; nothing where they are not known */
+    /**
+     * @param wanted filters of the living consumers of a group, by group and topic; nothing where they are not known
+     * @param isLastAttempt by group and number of the attempt
+     */
     public Explaining(
             MessageSearch messages,
             AppliedProgress progress,
             BiFunction<String, String, Set<Filter>> wanted,
+            BiPredicate<String, Integer> isLastAttempt,
             InstantSource clock) {
         this.messages = messages;
         this.progress = progress;
         this.wanted = wanted;
+        this.isLastAttempt = isLastAttempt;
         this.clock = clock;
     }
 
@@ -70,7 +78,24 @@ public final class Explaining {
         fates.sort(Comparator.comparing(Fate::group)
                 .thenComparing(fate -> fate.place().topicId())
                 .thenComparing(fate -> fate.place().offset()));
-        return new Life(story.message(), events, fates, story.isWhole(), story.readBytes());
+        return new Life(story.message(), withLastAttempts(events, fates), fates, story.isWhole(), story.readBytes());
+    }
+
+    /** The log returns a message after its last attempt as after any other: only what follows tells that it does not come again. */
+    private static List<Event> withLastAttempts(List<Event> events, List<Fate> fates) {
+        Set<Reader> givenUp = new HashSet<>();
+        fates.stream().filter(Fate::last).forEach(fate -> givenUp.add(new Reader(fate.group(), fate.place())));
+        List<Event> told = new ArrayList<>(events);
+        for (int i = told.size() - 1; i >= 0; i--) {
+            Event event = told.get(i);
+            Reader reader = new Reader(event.group(), event.place());
+            if (event.what() == What.DEAD_LETTER) {
+                givenUp.add(reader);
+            } else if (givenUp.remove(reader) && event.what() == What.RETURNED) {
+                told.set(i, event.asLast());
+            }
+        }
+        return told;
     }
 
     private Fate fate(String group, Place place, List<Event> events, ByteBuffer message) {
@@ -82,14 +107,20 @@ public final class Explaining {
         if (lease.isPresent() && !lease.get().isSkipped()) {
             Lease last = lease.get();
             boolean works = last.isInWork(clock.millis());
+            // A letter that fails stays a letter, and has no last attempt.
+            boolean givenUp = !works
+                    && !last.isStale()
+                    && isLastAttempt.test(group, last.attempt())
+                    && !ResourceNames.isDeadLetters(topicName(place));
             return new Fate(
                     group,
                     place,
                     works ? State.IN_WORK : State.COMES_AGAIN,
                     last.attempt(),
                     ClientKey.clientId(last.clientId()),
-                    last.visibleAtMillis(),
-                    List.of());
+                    givenUp ? 0 : last.visibleAtMillis(),
+                    List.of(),
+                    givenUp);
         }
         if (known.filter(queue -> isOver(queue, place.offset())).isEmpty()) {
             return plain(group, place, unwanted.isEmpty() ? State.UNREAD : State.UNWANTED, unwanted);
@@ -112,7 +143,7 @@ public final class Explaining {
     }
 
     private static Fate plain(String group, Place place, State state, List<String> filters) {
-        return new Fate(group, place, state, 0, "", 0, filters);
+        return new Fate(group, place, state, 0, "", 0, filters, false);
     }
 
     /** Acknowledged, skipped, or committed by a consumer that pulls. */
@@ -124,18 +155,21 @@ public final class Explaining {
 
     /** The filters of the group if none of them wants the message; nothing if one does, or none is known. */
     private List<String> unwantedBy(String group, Place place, ByteBuffer message) {
-        String topic = messages.stored()
-                .topics()
-                .topic(place.topicId())
-                .map(TopicView::name)
-                .orElse("");
-        Set<Filter> filters = new HashSet<>(wanted.apply(group, topic));
+        Set<Filter> filters = new HashSet<>(wanted.apply(group, topicName(place)));
         progress.keptFilters(group, place.topicId()).forEach(kept -> parse(kept).ifPresent(filters::add));
         MessageScan scan = new MessageScan();
         if (!scan.scan(message) || filters.stream().anyMatch(filter -> filter.matches(scan))) {
             return List.of();
         }
         return filters.stream().map(Filter::expression).sorted().toList();
+    }
+
+    private String topicName(Place place) {
+        return messages.stored()
+                .topics()
+                .topic(place.topicId())
+                .map(TopicView::name)
+                .orElse("");
     }
 
     private static Optional<Filter> parse(KeptFilter kept) {

@@ -61,7 +61,9 @@ public record Life(Optional<ByteBuffer> message, List<Event> events, List<Fate> 
      * @param group whose step it is; empty if it is none's
      * @param client that took the message
      * @param untilMillis when it comes, or may be taken again; 0 if that does not apply
-     * @param committedMillis by when a majority had it on disk, if this replica knows
+     * @param failure what its consumer said of the attempt that failed; empty if it said nothing
+     * @param last no attempt follows the one that failed
+     * @param committedMillis by when a majority had it, if this replica knows that to within a second
      */
     public record Event(
             What what,
@@ -75,11 +77,45 @@ public record Life(Optional<ByteBuffer> message, List<Event> events, List<Fate> 
             int attempt,
             long untilMillis,
             String reason,
+            String failure,
+            boolean last,
             OptionalLong committedMillis) {
 
         Event committedBy(OptionalLong time) {
             return new Event(
-                    what, millis, logIndex, term, place, to, group, client, attempt, untilMillis, reason, time);
+                    what,
+                    millis,
+                    logIndex,
+                    term,
+                    place,
+                    to,
+                    group,
+                    client,
+                    attempt,
+                    untilMillis,
+                    reason,
+                    failure,
+                    last,
+                    time);
+        }
+
+        /** Of one that was returned: it does not come again. */
+        Event asLast() {
+            return new Event(
+                    what,
+                    millis,
+                    logIndex,
+                    term,
+                    place,
+                    to,
+                    group,
+                    client,
+                    attempt,
+                    0,
+                    reason,
+                    failure,
+                    true,
+                    committedMillis);
         }
     }
 
@@ -96,7 +132,10 @@ public record Life(Optional<ByteBuffer> message, List<Event> events, List<Fate> 
         DEAD_LETTER
     }
 
-    /** @param filters that were looked at, if none wants it */
+    /**
+     * @param filters that were looked at, if none wants it
+     * @param last its last attempt has failed: it does not come again, but is on its way to the dead letters
+     */
     public record Fate(
             String group,
             Place place,
@@ -104,7 +143,8 @@ public record Life(Optional<ByteBuffer> message, List<Event> events, List<Fate> 
             int attempts,
             String client,
             long untilMillis,
-            List<String> filters) {
+            List<String> filters,
+            boolean last) {
         public Fate {
             filters = List.copyOf(filters);
         }

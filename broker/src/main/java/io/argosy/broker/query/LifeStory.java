@@ -30,17 +30,23 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.LongStream;
 
 /** Collects what the log says of one message: first where it came up, then what consumer groups did with it there. */
 final class LifeStory {
 
     private static final int EVENTS_MAX = 2000;
 
+    /** A proof that came later does not tell when an entry was committed. */
+    private static final long PROOF_MILLIS_MAX = 1000;
+
     /** After these a group has nothing to do with a message, unless it goes back. */
     private static final Set<What> DONE = EnumSet.of(What.ACKNOWLEDGED, What.PASSED_OVER, What.DEAD_LETTER);
 
+    private static final Lease NO_LEASE = new Lease(0, 0, 0, "", 0, false);
+
     /** A consumer group at one place. */
-    private record Reader(String group, Place place) {}
+    record Reader(String group, Place place) {}
 
     private final MessageSearch messages;
     private final LogSearch search;
@@ -84,20 +90,22 @@ final class LifeStory {
     List<Event> events() {
         return events.stream()
                 .sorted(Comparator.comparing(Event::logIndex))
-                .map(this::withProof)
+                .map(event -> event.group().isEmpty() ? withProof(event) : event)
                 .toList();
     }
 
-    /** Consumers get only what a majority has: so a hand-out proves that as well. */
+    /**
+     * The commit lies between the time of the entry and its first proof: that this replica saw it applied, or a hand-out, since consumers
+     * get only what a majority has. A replica that was away, or has forgotten older moments, has a proof that is minutes late.
+     */
     private Event withProof(Event event) {
-        OptionalLong taken = events.stream()
+        LongStream taken = events.stream()
                 .filter(other ->
                         other.logIndex() > event.logIndex() && !other.group().isEmpty())
-                .mapToLong(Event::millis)
-                .min();
-        boolean isEarlier =
-                taken.isPresent() && taken.getAsLong() < event.committedMillis().orElse(Long.MAX_VALUE);
-        return event.group().isEmpty() && isEarlier ? event.committedBy(taken) : event;
+                .mapToLong(Event::millis);
+        return event.committedBy(LongStream.concat(taken, event.committedMillis().stream())
+                .filter(proof -> proof >= event.millis() && proof - event.millis() <= PROOF_MILLIS_MAX)
+                .min());
     }
 
     void tell(String id) {
@@ -118,14 +126,10 @@ final class LifeStory {
             marks.add(Marks.ofQueue(place.topicId(), place.queueId()));
         });
         waiting.keySet().forEach(ticket -> marks.add(Marks.ofTicket(ticket)));
-        whole &= search.entries(
-                        Math.max(first, messages.first()),
-                        last,
-                        filter -> marks.stream().anyMatch(mark -> Bloom.mayHave(filter, mark)),
-                        entry -> {
-                            happened(entry);
-                            return events.size() < EVENTS_MAX;
-                        })
+        whole &= search.entries(Math.max(first, messages.first()), last, part -> part.mayHaveAny(marks), entry -> {
+                    happened(entry);
+                    return events.size() < EVENTS_MAX;
+                })
                 .isEmpty();
         whole &= events.size() < EVENTS_MAX && search.scan().damaged() == 0;
     }
@@ -205,6 +209,8 @@ final class LifeStory {
                     0,
                     0,
                     letter ? property(appearance.bytes(), DeadLetters.REASON) : "",
+                    letter ? property(appearance.bytes(), DeadLetters.FAILURE) : "",
+                    false,
                     OptionalLong.empty()));
         } else {
             boolean again = offset == Place.NONE && !events.isEmpty();
@@ -225,6 +231,8 @@ final class LifeStory {
                 0,
                 untilMillis,
                 "",
+                "",
+                false,
                 messages.index().committedBy(appearance.logIndex())));
     }
 
@@ -264,7 +272,7 @@ final class LifeStory {
             case WITHDRAW -> {
                 Appearance held = waiting.get(Withdraw.decode(payload).ticket());
                 if (held != null) {
-                    add(entry, What.WITHDRAWN, new Place(held.topicId(), held.queueId(), Place.NONE), "", "", 0, 0);
+                    add(entry, What.WITHDRAWN, new Place(held.topicId(), held.queueId(), Place.NONE), "");
                 }
             }
             case RELEASE -> {
@@ -274,7 +282,7 @@ final class LifeStory {
                     together.settled().forEach(done -> {
                         Place place = placeOf(done);
                         if (places.contains(place)) {
-                            add(entry, What.ACKNOWLEDGED, place, done.group(), "", 0, 0);
+                            add(entry, What.ACKNOWLEDGED, place, done.group());
                         }
                     });
                 }
@@ -304,7 +312,7 @@ final class LifeStory {
                 if (lease == null || moves.getOrDefault(reader, 0L) == entry.index()) {
                     passedOver(entry, reader);
                 } else {
-                    add(entry, What.ACKNOWLEDGED, place, reader.group, "", 0, 0);
+                    add(entry, What.ACKNOWLEDGED, place, reader.group);
                 }
             }
         } else if (change instanceof ProgressChange.Sought sought) {
@@ -315,7 +323,7 @@ final class LifeStory {
             } else if (lastStep(entry, reader)
                     .filter(step -> step != What.WENT_BACK)
                     .isPresent()) {
-                add(entry, What.WENT_BACK, place, reader.group, "", 0, 0);
+                add(entry, What.WENT_BACK, place, reader.group);
             }
         } else if (change instanceof ProgressChange.Skipped skipped) {
             moves.put(reader, entry.index());
@@ -331,7 +339,7 @@ final class LifeStory {
         events.removeIf(event ->
                 event.logIndex() == entry.index() && event.what() == What.WENT_BACK && reader.equals(readerOf(event)));
         if (lastStep(entry, reader).filter(DONE::contains).isEmpty()) {
-            add(entry, What.PASSED_OVER, reader.place, reader.group, "", 0, 0);
+            add(entry, What.PASSED_OVER, reader.place, reader.group);
         }
     }
 
@@ -352,29 +360,31 @@ final class LifeStory {
             passedOver(entry, reader);
         }
         Lease before = leases.put(reader, lease);
-        if (lease.isStale() || (before == null && lease.clientId().isEmpty())) {
+        if (lease.isStale()
+                || (before == null
+                        && lease.clientId().isEmpty()
+                        && lease.failure().isEmpty())) {
             return; // No consumer has it.
         }
         boolean same = before != null
                 && before.attempt() == lease.attempt()
                 && before.clientId().equals(lease.clientId());
-        if (same && before.visibleAtMillis() == lease.visibleAtMillis()) {
-            return; // It became known that the answer arrived.
+        if (same
+                && (before.visibleAtMillis() == lease.visibleAtMillis()
+                        || lease.clientId().isEmpty())) {
+            return; // It became known that the answer arrived, or the message is kept from consumers while it is moved.
         }
         What what = lease.clientId().isEmpty() || lease.visibleAtMillis() <= Command.timestampMillisOf(entry.payload())
                 ? What.RETURNED
                 : same ? What.EXTENDED : What.TAKEN;
-        add(
-                entry,
-                what,
-                reader.place,
-                reader.group,
-                ClientKey.clientId(lease.clientId()),
-                lease.attempt(),
-                lease.visibleAtMillis());
+        add(entry, what, reader.place, reader.group, lease);
     }
 
-    private void add(Entry entry, What what, Place place, String group, String client, int attempt, long untilMillis) {
+    private void add(Entry entry, What what, Place place, String group) {
+        add(entry, what, place, group, NO_LEASE);
+    }
+
+    private void add(Entry entry, What what, Place place, String group, Lease lease) {
         events.add(new Event(
                 what,
                 Command.timestampMillisOf(entry.payload()),
@@ -383,10 +393,12 @@ final class LifeStory {
                 place,
                 Optional.empty(),
                 group,
-                client,
-                attempt,
-                untilMillis,
+                ClientKey.clientId(lease.clientId()),
+                lease.attempt(),
+                lease.visibleAtMillis(),
                 "",
+                lease.failure(),
+                false,
                 OptionalLong.empty()));
     }
 }

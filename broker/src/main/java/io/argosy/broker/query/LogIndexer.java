@@ -206,7 +206,7 @@ public final class LogIndexer implements AutoCloseable {
             }
         }
         files.add(
-                new Part(from, to, firstMillis, lastMillis, bytes, new Part.Place(0, 0, 0, 0, 0)),
+                new Part(from, to, firstMillis, lastMillis, bytes, new Part.Place(0, 0, 0, 0, 0, false)),
                 damaged ? Bloom.all() : Bloom.of(marks, distinct),
                 moments.encode(from, to));
         moments.forget(to);

@@ -2,7 +2,6 @@ package io.argosy.broker.query;
 
 import io.argosy.raft.Entry;
 import io.argosy.raft.RaftNode.LogReader;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
@@ -54,7 +53,7 @@ final class LogSearch {
 
     /** How the entries of a part are told from others. */
     interface Sieve {
-        boolean mayBeIn(ByteBuffer filter);
+        boolean mayBeIn(PartFiles.Data part);
     }
 
     /**
@@ -197,7 +196,7 @@ final class LogSearch {
         if (span.part.isPresent()) {
             Optional<PartFiles.Data> data = index.files().data(span.part.get());
             if (data.isPresent()) {
-                return sieve.mayBeIn(data.get().filter());
+                return sieve.mayBeIn(data.get());
             }
         }
         return true;

@@ -16,8 +16,6 @@ import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactCursor;
 import io.argosy.wire.batch.MessageIds;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Set;
 import java.util.function.LongConsumer;
 
@@ -60,13 +58,18 @@ final class Marks {
         return BytesHash.mix(BytesHash.mix(BATCH ^ producer) ^ idSeconds);
     }
 
-    static long ofKey(int topicId, String key) {
-        byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
-        return ofKey(topicId, ByteBuffer.wrap(bytes), 0, bytes.length);
+    /** The same in all topics: a filter that is asked once for each of a thousand topics always says yes. */
+    static long ofKey(String key) {
+        return BytesHash.hash(key, KEY);
     }
 
-    private static long ofKey(int topicId, ByteBuffer bytes, int position, int length) {
-        return BytesHash.hash(bytes, position, length, KEY ^ topicId);
+    /** As filters of the first format have it. */
+    static long ofKeyInTopic(int topicId, String key) {
+        return BytesHash.hash(key, KEY ^ topicId);
+    }
+
+    private static long ofKey(ByteBuffer bytes, int position, int length) {
+        return BytesHash.hash(bytes, position, length, KEY);
     }
 
     static long ofTicket(long ticket) {
@@ -103,26 +106,19 @@ final class Marks {
     }
 
     private static void of(PublishBatch batch, LongConsumer marks) {
-        of(batch, List.of(new Release.Place(batch.topicId(), batch.queueId(), batch.count())), marks);
-    }
-
-    private static void of(PublishBatch batch, List<Release.Place> places, LongConsumer marks) {
         ByteBuffer bytes = batch.encode();
         int position = batch.messagesPosition();
-        int ordinal = 0;
-        for (Release.Place place : places) {
-            for (int left = place.count(); left > 0; left--) {
-                int length = batch.messageLength(ordinal++);
-                long id = SystemFields.messageIdOf(bytes, position, length);
-                if (id != SystemFields.ABSENT) {
-                    marks.accept(BytesHash.hash(bytes, (int) (id >> 32), (int) id, ID));
-                }
-                SystemFields.texts(bytes, position, length, SystemFields.KEYS, (in, at, size) -> {
-                    marks.accept(ofKey(place.topicId(), in, at, size));
-                    return true;
-                });
-                position += length;
+        for (int ordinal = 0; ordinal < batch.count(); ordinal++) {
+            int length = batch.messageLength(ordinal);
+            long id = SystemFields.messageIdOf(bytes, position, length);
+            if (id != SystemFields.ABSENT) {
+                marks.accept(BytesHash.hash(bytes, (int) (id >> 32), (int) id, ID));
             }
+            SystemFields.texts(bytes, position, length, SystemFields.KEYS, (in, at, size) -> {
+                marks.accept(ofKey(in, at, size));
+                return true;
+            });
+            position += length;
         }
     }
 
@@ -139,20 +135,17 @@ final class Marks {
                     cursor.systemLength(),
                     SystemFields.KEYS,
                     (in, at, size) -> {
-                        marks.accept(ofKey(batch.topicId(), in, at, size));
+                        marks.accept(ofKey(in, at, size));
                         return true;
                     });
         }
     }
 
     private static void of(Release release, LongConsumer marks) {
-        if (release.cause() instanceof Release.Together together) {
-            of(release.messages(), together.places(), marks);
-            together.settled().forEach(settled -> of(settled, marks));
-            return;
-        }
         of(release.messages(), marks);
-        if (release.cause() instanceof Release.Settled settled) {
+        if (release.cause() instanceof Release.Together together) {
+            together.settled().forEach(settled -> of(settled, marks));
+        } else if (release.cause() instanceof Release.Settled settled) {
             of(settled, marks);
         }
     }

@@ -180,7 +180,7 @@ public final class MessageSearch {
         Position from = query.newestFirst() ? earlier(next.orElse(high), high) : later(next.orElse(low), low);
         Position to = query.newestFirst() ? low : high;
         boolean isOver = query.newestFirst() ? from.compareTo(to) <= 0 : from.compareTo(to) >= 0;
-        Wanted wanted = Wanted.key(query.topicId(), query.key());
+        Wanted wanted = Wanted.key(query.topicIds(), query.key());
         return end(page, search, isOver ? Optional.empty() : visit(search, wanted, from, to, into(page)));
     }
 

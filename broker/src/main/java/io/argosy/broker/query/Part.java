@@ -17,8 +17,9 @@ record Part(long from, long to, long firstMillis, long lastMillis, long logBytes
      *
      * @param file number in its name
      * @param position of the filter, which the moments follow
+     * @param keysByTopic it has the first format, in which the mark of a key differs from topic to topic
      */
-    record Place(long file, long position, int filterBytes, int momentsBytes, int crc) {}
+    record Place(long file, long position, int filterBytes, int momentsBytes, int crc, boolean keysByTopic) {}
 
     /** Whether a command of it may be from this time; clocks of leaders may differ a little. */
     boolean mayHave(long fromMillis, long toMillis) {

@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -32,7 +33,8 @@ final class PartFiles implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(PartFiles.class);
 
-    private static final int MAGIC = 0x41525131;
+    private static final int MAGIC = 0x41525132;
+    private static final int MAGIC_KEYS_BY_TOPIC = 0x41525131;
     private static final int HEAD_BYTES = 60;
     private static final int HEAD_CRC_AT = 56;
 
@@ -115,7 +117,7 @@ final class PartFiles implements AutoCloseable {
     private static Optional<Part> head(OpenFile file, long number, long at) throws IOException {
         ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES);
         if (!readFully(file.channel, head, at)
-                || head.getInt(0) != MAGIC
+                || (head.getInt(0) != MAGIC && head.getInt(0) != MAGIC_KEYS_BY_TOPIC)
                 || head.getInt(HEAD_CRC_AT) != crc(head.slice(0, HEAD_CRC_AT))) {
             return Optional.empty();
         }
@@ -125,7 +127,13 @@ final class PartFiles implements AutoCloseable {
                 head.getLong(20),
                 head.getLong(28),
                 head.getLong(36),
-                new Part.Place(number, at + HEAD_BYTES, head.getInt(44), head.getInt(48), head.getInt(52))));
+                new Part.Place(
+                        number,
+                        at + HEAD_BYTES,
+                        head.getInt(44),
+                        head.getInt(48),
+                        head.getInt(52),
+                        head.getInt(0) == MAGIC_KEYS_BY_TOPIC)));
     }
 
     private void keep(OpenFile file, Part part) {
@@ -159,7 +167,8 @@ final class PartFiles implements AutoCloseable {
                 .put(moments.duplicate())
                 .flip();
         long at = file.channel.size();
-        Part.Place place = new Part.Place(newest, at + HEAD_BYTES, filter.remaining(), moments.remaining(), crc(data));
+        Part.Place place =
+                new Part.Place(newest, at + HEAD_BYTES, filter.remaining(), moments.remaining(), crc(data), false);
         ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES)
                 .putInt(MAGIC)
                 .putLong(part.from())
@@ -186,8 +195,10 @@ final class PartFiles implements AutoCloseable {
             removals++;
             return Optional.empty();
         }
-        return Optional.of(
-                new Data(data.slice(0, place.filterBytes()), data.slice(place.filterBytes(), place.momentsBytes())));
+        return Optional.of(new Data(
+                data.slice(0, place.filterBytes()),
+                data.slice(place.filterBytes(), place.momentsBytes()),
+                place.keysByTopic()));
     }
 
     private boolean isWhole(Part.Place place, ByteBuffer data) {
@@ -202,7 +213,12 @@ final class PartFiles implements AutoCloseable {
     }
 
     /** What is kept for a part. */
-    record Data(ByteBuffer filter, ByteBuffer moments) {}
+    record Data(ByteBuffer filter, ByteBuffer moments, boolean keysByTopic) {
+
+        boolean mayHaveAny(Collection<Long> marks) {
+            return marks.stream().anyMatch(mark -> Bloom.mayHave(filter, mark));
+        }
+    }
 
     /** The log does not have what comes before the index. */
     synchronized void trim(long firstIndex) throws IOException {

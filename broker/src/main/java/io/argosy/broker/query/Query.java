@@ -1,12 +1,13 @@
 package io.argosy.broker.query;
 
 import io.argosy.broker.filter.Filter;
+import java.util.Set;
 
 /**
  * What somebody looks for.
  *
  * @param id of one message; else empty
- * @param topicId where to look; needed without an id
+ * @param topicIds where to look, unless there is an id; without a key, one topic
  * @param key empty for all messages of the topic
  * @param filter what else must hold
  * @param fromMillis the first time at which it may have come
@@ -16,11 +17,21 @@ import io.argosy.broker.filter.Filter;
  */
 public record Query(
         String id,
-        int topicId,
+        Set<Integer> topicIds,
         String key,
         Filter filter,
         long fromMillis,
         long toMillis,
         boolean newestFirst,
         int limit,
-        String next) {}
+        String next) {
+
+    public Query {
+        topicIds = Set.copyOf(topicIds);
+    }
+
+    /** Of a query for all messages of a topic. */
+    int topicId() {
+        return topicIds.iterator().next();
+    }
+}

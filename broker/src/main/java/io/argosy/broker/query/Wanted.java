@@ -6,14 +6,15 @@ import io.argosy.wire.batch.CompactCursor;
 import io.argosy.wire.batch.MessageIds;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Set;
 import java.util.function.IntConsumer;
 
 /** What a search looks for in the log. */
 interface Wanted {
 
-    /** Whether a part of the log with this filter may have it. */
-    boolean mayBeIn(ByteBuffer filter);
+    /** Whether a part of the log may have it. */
+    boolean mayBeIn(PartFiles.Data part);
 
     /** Of a message that goes to the topic. */
     boolean is(ByteBuffer bytes, int position, int length, int topicId);
@@ -27,8 +28,8 @@ interface Wanted {
         Set<Long> marks = Marks.ofId(id);
         return new Wanted() {
             @Override
-            public boolean mayBeIn(ByteBuffer filter) {
-                return marks.stream().anyMatch(mark -> Bloom.mayHave(filter, mark));
+            public boolean mayBeIn(PartFiles.Data part) {
+                return part.mayHaveAny(marks);
             }
 
             @Override
@@ -51,20 +52,22 @@ interface Wanted {
         };
     }
 
-    /** Messages of the topic with the key. */
-    static Wanted key(int topicId, String key) {
+    /** Messages of the topics with the key. */
+    static Wanted key(Set<Integer> topicIds, String key) {
         byte[] text = key.getBytes(StandardCharsets.UTF_8);
-        long mark = Marks.ofKey(topicId, key);
+        List<Long> mark = List.of(Marks.ofKey(key));
+        List<Long> olderMarks =
+                topicIds.stream().map(id -> Marks.ofKeyInTopic(id, key)).toList();
         return new Wanted() {
             @Override
-            public boolean mayBeIn(ByteBuffer filter) {
-                return Bloom.mayHave(filter, mark);
+            public boolean mayBeIn(PartFiles.Data part) {
+                return part.mayHaveAny(part.keysByTopic() ? olderMarks : mark);
             }
 
             @Override
-            public boolean is(ByteBuffer bytes, int position, int length, int itsTopicId) {
+            public boolean is(ByteBuffer bytes, int position, int length, int topicId) {
                 boolean[] found = {false};
-                if (itsTopicId == topicId) {
+                if (topicIds.contains(topicId)) {
                     SystemFields.texts(bytes, position, length, SystemFields.KEYS, (in, at, size) -> {
                         found[0] = equal(in, at, size, text);
                         return !found[0];
@@ -75,7 +78,7 @@ interface Wanted {
 
             @Override
             public void in(CompactBatch batch, IntConsumer ordinals) {
-                if (batch.topicId() != topicId || !batch.hasAttributes()) {
+                if (!topicIds.contains(batch.topicId()) || !batch.hasAttributes()) {
                     return;
                 }
                 CompactCursor cursor = batch.cursor();

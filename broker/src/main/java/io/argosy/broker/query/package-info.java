@@ -8,7 +8,7 @@
  *
  * <pre>
  * field         offset  sizeBytes  meaning
- * magic              0          4  0x41525131
+ * magic              0          4  0x41525132; 0x41525131 if marks of keys differ by topic, which is only read
  * from, to           4         16  log indexes of the first and last entry
  * first, last       20         16  times of commands in them, milliseconds since 1970; 0: there is none
  * logBytes          36          8  of these entries

@@ -42,20 +42,24 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiPredicate;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Searches in the log of one replica, with filters, without them, and with damaged ones. */
@@ -171,16 +175,7 @@ class MessageSearchTest {
     }
 
     private Query query(String topic, String key, boolean newestFirst, int limit, String next) {
-        return new Query(
-                "",
-                leader.topics.topic(topic).orElseThrow().topicId(),
-                key,
-                Filter.ALL,
-                0,
-                Long.MAX_VALUE,
-                newestFirst,
-                limit,
-                next);
+        return new Query("", Set.of(topicId(topic)), key, Filter.ALL, 0, Long.MAX_VALUE, newestFirst, limit, next);
     }
 
     private static String idOf(Found message) {
@@ -292,8 +287,72 @@ class MessageSearchTest {
         assertThat(search().find(ofId(id(5000))).messages()).isEmpty();
     }
 
+    private int topicId(String topic) {
+        return leader.topics.topic(topic).orElseThrow().topicId();
+    }
+
+    private MessageSearch.Page inTopics(Set<Integer> topicIds, String key) {
+        return search().find(new Query("", topicIds, key, Filter.ALL, 0, Long.MAX_VALUE, false, 100, ""));
+    }
+
+    @Test
+    void aSearchInManyTopicsReadsAsLittleAndFindsNothingOfOthers() {
+        for (int i = 0; i < 2000; i++) {
+            send(List.of("orders", "bills", "hidden").get(i % 3), i, "order-" + i / 3);
+        }
+        sendBatch("bills", 3000, List.of("other", "order-200"));
+        sendBatch("hidden", 3002, List.of("order-200"));
+        awaitIndex();
+        Set<Integer> topicIds = new HashSet<>(Set.of(topicId("orders"), topicId("bills")));
+        IntStream.range(100, 5000).forEach(topicIds::add);
+
+        MessageSearch.Page page = inTopics(topicIds, "order-200");
+
+        assertThat(page.messages()).extracting(MessageSearchTest::idOf).containsExactly(id(600), id(601), id(3001));
+        assertThat(page.readBytes()).isLessThan(leader.raft.status().logBytes() / 10);
+    }
+
+    @Test
+    void filtersWhoseKeysDifferByTopicAreUsedOn() throws IOException {
+        send("orders", 1, "order-1");
+        send("bills", 2, "order-1");
+        // It has one of the two, so that the answer tells whether it was asked, and how.
+        ByteBuffer filter = Bloom.of(new long[] {Marks.ofKeyInTopic(topicId("bills"), "order-1")}, 1);
+        ByteBuffer file = ByteBuffer.allocate(60 + filter.remaining())
+                .putInt(0x41525131)
+                .putLong(1)
+                .putLong(leader.raft.status().lastIndex())
+                .put(new byte[24])
+                .putInt(filter.remaining())
+                .putInt(0)
+                .putInt(Entry.crcOf(filter));
+        file.putInt(Entry.crcOf(file.slice(0, 56))).put(filter);
+        Files.write(folder.resolve("0000000001.filters"), file.array());
+
+        assertThat(inTopics(Set.of(topicId("orders"), topicId("bills")), "order-1")
+                        .messages())
+                .hasSize(2);
+        assertThat(inTopics(Set.of(topicId("orders")), "order-1").messages()).isEmpty();
+    }
+
+    /** As the client for Rust writes it. */
+    @Test
+    void anIdWithSmallLettersIsFound() {
+        String id = "01AABBCCDDEEFF00010b3cd0e20000abcd";
+        assertThat(send("orders", id, "k", SystemProperties.newBuilder())).isEqualTo(Code.OK);
+        for (int i = 0; i < 100; i++) {
+            sendBatch("orders", i, List.of("k" + i));
+        }
+        awaitIndex();
+
+        assertThat(search().find(ofId(id)).messages())
+                .extracting(MessageSearchTest::idOf)
+                .containsExactly(id);
+        assertThat(life(id).events()).extracting(Life.Event::what).containsExactly(Life.What.STORED);
+    }
+
     private static Query ofId(String id) {
-        return new Query(id, 0, "", Filter.ALL, 0, Long.MAX_VALUE, false, 100, "");
+        return new Query(id, Set.of(), "", Filter.ALL, 0, Long.MAX_VALUE, false, 100, "");
     }
 
     @Test
@@ -306,12 +365,20 @@ class MessageSearchTest {
         send("orders", 0x12, "c");
         int topicId = leader.topics.topic("orders").orElseThrow().topicId();
 
-        assertThat(search().find(new Query("", topicId, "", Filter.ALL, from, from + 1, true, 9, ""))
+        assertThat(search().find(new Query("", Set.of(topicId), "", Filter.ALL, from, from + 1, true, 9, ""))
                         .messages())
                 .extracting(MessageSearchTest::idOf)
                 .containsExactly(id(0x11));
         assertThat(search().find(new Query(
-                                "", topicId, "", Filter.ofSql("number = '0012'"), 0, Long.MAX_VALUE, false, 9, ""))
+                                "",
+                                Set.of(topicId),
+                                "",
+                                Filter.ofSql("number = '0012'"),
+                                0,
+                                Long.MAX_VALUE,
+                                false,
+                                9,
+                                ""))
                         .messages())
                 .extracting(MessageSearchTest::idOf)
                 .containsExactly(id(0x12));
@@ -324,7 +391,7 @@ class MessageSearchTest {
         long later = leader.nowMillis.get() + 1000;
 
         for (boolean newestFirst : List.of(true, false)) {
-            assertThat(search().find(new Query("", topicId, "4711", Filter.ALL, 0, later, newestFirst, 9, ""))
+            assertThat(search().find(new Query("", Set.of(topicId), "4711", Filter.ALL, 0, later, newestFirst, 9, ""))
                             .messages())
                     .extracting(MessageSearchTest::idOf)
                     .containsExactly(id(0x10));
@@ -366,8 +433,63 @@ class MessageSearchTest {
                 .containsExactly(tuple("audit", Life.State.UNREAD), tuple("billing", Life.State.DONE));
     }
 
+    /** Of the group "billing", which has the only message. */
+    private QueueRef opened() {
+        Found found = search().find(ofId(id(1))).messages().get(0);
+        QueueRef queue = new QueueRef("billing", found.topicId(), found.queueId());
+        consume(queue, new ProgressChange.Opened(0));
+        return queue;
+    }
+
+    /** Nothing but the hand-out proves it: this replica started later. */
+    @ParameterizedTest
+    @CsvSource({"30, true", "1500000, false", "-30, false"})
+    void aProofThatComesLateIsNotTheTimeOfTheCommit(long afterMillis, boolean known) {
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        send("orders", 1, "4711");
+        QueueRef billing = opened();
+        long taken = leader.nowMillis.addAndGet(afterMillis);
+        consume(billing, new ProgressChange.Leased(0, 1, new Lease(1, taken + 1000, 5, "c1", 0, true)));
+
+        assertThat(life(id(1)).events().get(0).committedMillis())
+                .isEqualTo(known ? OptionalLong.of(taken) : OptionalLong.empty());
+    }
+
+    @Test
+    void afterItsLastAttemptAMessageDoesNotComeAgain() {
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        send("letters", 9, "k");
+        send("orders", 1, "4711");
+        QueueRef billing = opened();
+        long now = leader.nowMillis.get();
+        for (int attempt = 1; attempt <= 2; attempt++) {
+            Lease refused = new Lease(attempt, now + 100, 5, "", 0, false, "failure " + attempt);
+            consume(billing, new ProgressChange.Leased(0, 1, new Lease(attempt, now + 1000, 5, "c1", 0, true)));
+            consume(billing, new ProgressChange.Leased(0, 1, refused));
+            // As while it is moved.
+            consume(billing, new ProgressChange.Leased(0, 1, refused.over(true, now + 60_000)));
+        }
+        assertThat(life(id(1)).fates()).extracting(Life.Fate::last).containsExactly(true);
+        List<Life.Event> before = life(id(1)).events();
+
+        assertThat(bury(billing, 5)).isEqualTo(ReleaseApplier.Outcome.DONE);
+
+        for (List<Life.Event> events : List.of(before, life(id(1)).events())) {
+            assertThat(events)
+                    .filteredOn(event -> event.what() == Life.What.RETURNED)
+                    .extracting(Life.Event::failure, Life.Event::last, Life.Event::untilMillis)
+                    .containsExactly(tuple("failure 1", false, now + 100), tuple("failure 2", true, 0L));
+        }
+    }
+
     private Life life(String id) {
-        return new Explaining(search(), leader.progress, (group, topic) -> Set.of(), leader.clock).life(id, "");
+        return new Explaining(
+                        search(),
+                        leader.progress,
+                        (group, topic) -> Set.of(),
+                        (group, attempt) -> attempt >= 2,
+                        leader.clock)
+                .life(id, "");
     }
 
     private void consume(QueueRef queue, ProgressChange... changes) {
@@ -419,7 +541,7 @@ class MessageSearchTest {
 
     private static Query with(Query query, Filter filter, String next) {
         return new Query(
-                "", query.topicId(), query.key(), filter, 0, Long.MAX_VALUE, query.newestFirst(), query.limit(), next);
+                "", query.topicIds(), query.key(), filter, 0, Long.MAX_VALUE, query.newestFirst(), query.limit(), next);
     }
 
     private void delay(int number, int days) {
