@@ -89,6 +89,7 @@ final class GoldenNamesTest {
                     "client list",
                     "message get 01",
                     "message query t --key k",
+                    "message query --key k",
                     "message list t",
                     "message explain 01",
                     "tail t --no-follow",

@@ -205,6 +205,12 @@ final class TwoGroupsTest {
         }
         assertThat(brokerGroupsOf("billing")).isEqualTo("g1,g2");
 
+        for (String group : List.of("g1", "g2")) {
+            done("g1", "topic", "create", "of-" + group, "--broker-group", group);
+            done("g1", "produce", "of-" + group, "-m", "x", "-k", "order-7");
+        }
+        assertThat(done("g1", "message", "query", "--key", "order-7").out()).contains("of-g1", "of-g2");
+
         requireNonNull(brokers.remove("g2")).close();
 
         for (String[] command : new String[][] {
@@ -213,6 +219,7 @@ final class TwoGroupsTest {
             {"dlq", "list"},
             {"timer", "list"},
             {"txn", "list"},
+            {"message", "query", "--key", "order-7"},
             {"topic", "describe", "both"},
             {"group", "describe", "billing"}
         }) {

@@ -109,7 +109,7 @@ public final class DlqCommand extends CommandGroup {
         private List<ReceivedMessage> read() {
             List<ReceivedMessage> letters = new ArrayList<>();
             LetterReading.read(common, group, QueueReading.start("beginning"), letter -> {
-                if (letters.size() < count && (id == null || id.equals(letter.messageId()))) {
+                if (letters.size() < count && (id == null || id.equalsIgnoreCase(letter.messageId()))) {
                     letters.add(letter);
                 }
                 return letters.size() < count;
@@ -128,6 +128,7 @@ public final class DlqCommand extends CommandGroup {
                                 + letter.property("DLQ_ORIGIN_OFFSET"),
                         Look.PLAIN.leftOut(3))
                 .column("BODY", Show::body, Look.PLAIN.broken())
+                .column("FAILURE", ShownMessage::failure, Look.SPARSE.broken())
                 .json(letter -> letter, ShownMessage.FIELDS);
 
         private static String body(ShownMessage letter) {

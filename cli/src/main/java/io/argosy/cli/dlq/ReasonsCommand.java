@@ -23,6 +23,7 @@ import picocli.CommandLine.Parameters;
         name = "reasons",
         description = {
             "Counts the dead letters of a consumer group by the topic that they came from and why they are there.",
+            "FAILURE is the exception of a listener of Argosy's Java client. Texts that differ only in numbers and ids count together, with # for those.",
             "Letters that were sent back count as well: they stay in the dead letters."
         })
 final class ReasonsCommand extends OnCluster implements Runnable {
@@ -36,19 +37,30 @@ final class ReasonsCommand extends OnCluster implements Runnable {
             description = "Look at so many letters of each queue at most, the newest ones (default: 10000)")
     private long count = 10_000;
 
-    /** Where letters came from and why. */
-    record Cause(String topic, String reason) {
+    /**
+     * Where letters came from and why.
+     *
+     * @param failureKind empty if their consumer said nothing
+     */
+    record Cause(String topic, String reason, String failureKind) {
         static Cause of(Map<String, String> properties) {
             return new Cause(
-                    properties.getOrDefault("DLQ_ORIGIN_TOPIC", "?"), properties.getOrDefault("DLQ_REASON", "?"));
+                    properties.getOrDefault("DLQ_ORIGIN_TOPIC", "?"),
+                    properties.getOrDefault("DLQ_REASON", "?"),
+                    properties.getOrDefault("DLQ_FAILURE_KIND", ""));
         }
     }
 
-    /** Letters with one cause. */
-    record Letters(Cause cause, long count, Instant first, Instant last) {
+    /**
+     * Letters with one cause.
+     *
+     * @param failure the whole text if all have the same, else its kind
+     */
+    record Letters(Cause cause, String failure, long count, Instant first, Instant last) {
         Letters and(Letters others) {
             return new Letters(
                     cause,
+                    failure.equals(others.failure) ? failure : cause.failureKind,
                     count + others.count,
                     first.isBefore(others.first) ? first : others.first,
                     last.isAfter(others.last) ? last : others.last);
@@ -60,7 +72,10 @@ final class ReasonsCommand extends OnCluster implements Runnable {
             .both("REASON", "reason", letters -> letters.cause.reason, Look.PLAIN.at(2))
             .both("LETTERS", "letters", Letters::count)
             .both("FIRST", "first", letters -> letters.first, Look.PLAIN.leftOut(1))
-            .both("LAST", "last", letters -> letters.last);
+            .both("LAST", "last", letters -> letters.last)
+            .column("FAILURE", Letters::failure, Look.SPARSE.broken())
+            .said("failure", Letters::failure)
+            .said("failureKind", letters -> letters.cause.failureKind);
 
     /** The newest ones of each queue; counts all that there are. */
     private static final class Newest implements QueueReading.Start {
@@ -102,14 +117,16 @@ final class ReasonsCommand extends OnCluster implements Runnable {
         Map<Cause, Letters> causes = new HashMap<>();
         LetterReading.read(common, group, newest, letter -> {
             Cause cause = Cause.of(letter.properties());
-            causes.merge(cause, new Letters(cause, 1, letter.storedAt(), letter.storedAt()), Letters::and);
+            String failure = letter.properties().getOrDefault("DLQ_FAILURE", "");
+            causes.merge(cause, new Letters(cause, failure, 1, letter.storedAt(), letter.storedAt()), Letters::and);
             return true;
         });
         return causes.values().stream()
                 .sorted(Comparator.comparingLong(Letters::count)
                         .reversed()
                         .thenComparing(letters -> letters.cause.topic)
-                        .thenComparing(letters -> letters.cause.reason))
+                        .thenComparing(letters -> letters.cause.reason)
+                        .thenComparing(letters -> letters.cause.failureKind))
                 .toList();
     }
 }

@@ -15,11 +15,13 @@ import io.argosy.proto.v1.AbsentFilter;
 import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.DescribeGroupResponse;
 import io.argosy.proto.v1.FailingMessage;
+import io.argosy.proto.v1.GroupFailure;
 import io.argosy.proto.v1.GroupFilter;
 import io.argosy.proto.v1.GroupQueueInfo;
 import io.argosy.proto.v1.RefusedFilter;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -112,6 +114,21 @@ public final class GroupCommand extends CommandGroup {
                 .both("NEXT ATTEMPT FROM", "until", Failing::until, Look.PLAIN.leftOut(1))
                 .json("brokerGroup", Failing::brokerGroup);
 
+        private record Failure(GroupFailure counted, String brokerGroup) {
+            String note() {
+                return "topic " + counted.getTopic() + ": messages that wait for another attempt: "
+                        + counted.getMessages() + (counted.getMore() ? " or more" : "") + ", after "
+                        + ControlCharacters.shown(counted.getFailure());
+            }
+        }
+
+        private static final Fields<Failure> FAILURES = new Fields<Failure>()
+                .json("topic", row -> row.counted.getTopic())
+                .json("failure", row -> row.counted.getFailure())
+                .json("messages", row -> row.counted.getMessages())
+                .json("more", row -> row.counted.getMore())
+                .json("brokerGroup", Failure::brokerGroup);
+
         private static final Fields<GroupFilter> FILTERS = new Fields<GroupFilter>()
                 .json("topic", GroupFilter::getTopic)
                 .json("expression", GroupFilter::getExpression)
@@ -143,6 +160,7 @@ public final class GroupCommand extends CommandGroup {
             String where = parts.stream().map(part -> part.group().name()).collect(Collectors.joining(","));
             List<Progress> queues = new ArrayList<>();
             List<Failing> failing = new ArrayList<>();
+            List<Failure> failures = new ArrayList<>();
             List<GroupFilter> filters = new ArrayList<>();
             List<RefusedFilter> refused = new ArrayList<>();
             List<Absent> absent = new ArrayList<>();
@@ -154,6 +172,7 @@ public final class GroupCommand extends CommandGroup {
                 String group = part.group().name();
                 answer.getQueuesList().forEach(queue -> queues.add(new Progress(queue, group, parts.size() > 1)));
                 answer.getFailingList().forEach(message -> failing.add(new Failing(message, group)));
+                answer.getFailuresList().forEach(counted -> failures.add(new Failure(counted, group)));
                 filters.addAll(answer.getFiltersList());
                 refused.addAll(answer.getRefusedFiltersList());
                 clientIds.addAll(answer.getClientIdsList());
@@ -166,6 +185,8 @@ public final class GroupCommand extends CommandGroup {
                     notes.add(absentNote(absent.get(absent.size() - 1)));
                 }
             }
+            failures.sort(Comparator.comparingLong(row -> -row.counted.getMessages()));
+            failures.forEach(failure -> notes.add(failure.note()));
             long lag = queues.stream().mapToLong(row -> row.queue.getLag()).sum();
             long deletedUnread = queues.stream()
                     .mapToLong(row -> row.queue.getDeletedUnread())
@@ -174,6 +195,7 @@ public final class GroupCommand extends CommandGroup {
             body.set("queues", PROGRESS.array(queues));
             body.put("lag", lag);
             body.set("failing", FAILING.array(failing));
+            body.set("failures", FAILURES.array(failures));
             body.set("filters", FILTERS.array(filters));
             body.set("refusedFilters", REFUSED.array(refused));
             body.set("absentFilters", ABSENT.array(absent));

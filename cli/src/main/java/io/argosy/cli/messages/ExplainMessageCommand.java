@@ -9,20 +9,14 @@ import io.argosy.cli.connection.EachBrokerGroup.Part;
 import io.argosy.cli.connection.OnCluster;
 import io.argosy.cli.messages.ShownMessage.Content;
 import io.argosy.cli.output.ControlCharacters;
-import io.argosy.cli.output.Fields;
 import io.argosy.cli.output.Output;
 import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.DescribeGroupResponse;
 import io.argosy.proto.v1.ExplainMessageRequest;
 import io.argosy.proto.v1.ExplainMessageResponse;
-import io.argosy.proto.v1.LifeEvent;
-import io.argosy.proto.v1.MessageFate;
-import io.argosy.proto.v1.MessagePlace;
 import io.argosy.proto.v2.Message;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -107,42 +101,6 @@ final class ExplainMessageCommand extends OnCluster implements Callable<Integer>
         }
     }
 
-    // ---- JSON
-
-    private static final Fields<MessagePlace> PLACE = new Fields<MessagePlace>()
-            .json("topic", MessagePlace::getTopic)
-            .json("queueId", MessagePlace::getQueueId)
-            .json("queueOffset", place -> place.hasOffset() ? Optional.of(place.getOffset()) : Optional.empty());
-
-    private static final Fields<LifeEvent> EVENTS = new Fields<LifeEvent>()
-            .json("at", event -> time(event.getMillis()))
-            .json("what", LifeEvent::getWhat)
-            .json("logIndex", LifeEvent::getLogIndex)
-            .json("term", LifeEvent::getTerm)
-            .json(LifeEvent::getPlace, PLACE)
-            .json("to", event -> event.hasTo() ? Optional.of(PLACE.json(event.getTo())) : Optional.empty())
-            .said("group", LifeEvent::getGroup)
-            .said("client", LifeEvent::getClient)
-            .said("reason", LifeEvent::getReason)
-            .json("attempt", event -> Optional.of(event.getAttempt()).filter(count -> count > 0))
-            .said("until", event -> until(event.getUntilMillis()))
-            .json(
-                    "majorityBy",
-                    event -> event.hasCommittedMillis()
-                            ? Optional.of(time(event.getCommittedMillis()))
-                            : Optional.empty())
-            .json("text", ExplainMessageCommand::sentence);
-
-    private static final Fields<MessageFate> FATES = new Fields<MessageFate>()
-            .json("name", MessageFate::getGroup)
-            .json("state", MessageFate::getState)
-            .json(MessageFate::getPlace, PLACE)
-            .said("client", MessageFate::getClient)
-            .json("attempts", fate -> Optional.of(fate.getAttempts()).filter(count -> count > 0))
-            .said("until", fate -> until(fate.getUntilMillis()))
-            .json("filters", fate -> Optional.of(fate.getFiltersList()).filter(filters -> !filters.isEmpty()))
-            .json("text", ExplainMessageCommand::sentence);
-
     private static ObjectNode json(Told told) {
         Message message = ShownMessage.parse(told.answer.getMessage());
         ObjectNode body = Output.object()
@@ -150,20 +108,11 @@ final class ExplainMessageCommand extends OnCluster implements Callable<Integer>
                 .put("brokerGroup", told.brokerGroup)
                 .put("whole", !told.answer.getPartial());
         Content.FIELDS.into(body, Content.of(message, told.answer.getLacks()));
-        body.set("events", EVENTS.array(told.answer.getEventsList()));
-        body.set("groups", FATES.array(told.answer.getFatesList()));
+        body.set("events", LifeWords.EVENTS.array(told.answer.getEventsList()));
+        body.set("groups", LifeWords.FATES.array(told.answer.getFatesList()));
+        body.set("outcomes", Outcome.FIELDS.array(Outcome.of(told.answer)));
         return body;
     }
-
-    private static String time(long millis) {
-        return Instant.ofEpochMilli(millis).toString();
-    }
-
-    private static String until(long millis) {
-        return millis == 0 ? "" : time(millis);
-    }
-
-    // ---- for people
 
     private static String text(Told told) {
         Message message = ShownMessage.parse(told.answer.getMessage());
@@ -180,70 +129,19 @@ final class ExplainMessageCommand extends OnCluster implements Callable<Integer>
                                 .map(parent -> ", trace " + parent)
                                 .orElse(""));
         line(text, "");
-        told.answer.getEventsList().forEach(event -> line(text, time(event.getMillis()) + "  " + sentence(event)));
+        told.answer
+                .getEventsList()
+                .forEach(event -> line(text, LifeWords.time(event.getMillis()) + "  " + LifeWords.sentence(event)));
         if (told.answer.getFatesCount() > 0) {
             line(text, "");
             line(text, "Now:");
-            told.answer.getFatesList().forEach(fate -> line(text, "  " + fate.getGroup() + ": " + sentence(fate)));
+            Outcome.of(told.answer)
+                    .forEach(outcome -> line(text, "  " + outcome.fate().getGroup() + ": " + outcome.sentence()));
         }
         return text.toString();
     }
 
     private static void line(StringBuilder text, String line) {
         text.append(ControlCharacters.shown(line)).append(System.lineSeparator());
-    }
-
-    private static String place(MessagePlace place) {
-        return place.getTopic()
-                + (place.hasOffset() ? " (queue " + place.getQueueId() + ", offset " + place.getOffset() + ")" : "");
-    }
-
-    private static String sentence(LifeEvent event) {
-        String group = event.getGroup();
-        String until = until(event.getUntilMillis());
-        String safe =
-                event.hasCommittedMillis() ? "; a majority had it on disk by " + time(event.getCommittedMillis()) : "";
-        return switch (event.getWhat()) {
-            case "STORED" -> "stored in " + place(event.getPlace()) + safe;
-            case "SENT_AGAIN" -> "sent again by its client; it is stored once";
-            case "WAITS_FOR_TIME" -> "waits for its time, " + until + safe;
-            case "WAITS_FOR_COMMIT" -> "waits for the end of its transaction" + safe;
-            case "CAME_DUE" -> "its time came: stored in " + place(event.getPlace());
-            case "COMMITTED" -> "its transaction was committed: stored in " + place(event.getPlace());
-            case "WITHDRAWN" -> "recalled, or its transaction was rolled back: it is not delivered";
-            case "TAKEN" ->
-                group + ": taken by " + event.getClient() + ", attempt " + event.getAttempt() + ", until " + until;
-            case "EXTENDED" -> group + ": " + event.getClient() + " has until " + until;
-            case "RETURNED" ->
-                group + ": failed or was given back, and comes again"
-                        + (until.isEmpty() ? "" : " from " + until + " on");
-            case "ACKNOWLEDGED" -> group + ": done";
-            case "DEAD_LETTER" -> group + ": dead letter, " + event.getReason();
-            case "SENT_BACK" -> group + ": sent back from its dead letters to " + place(event.getTo());
-            case "WENT_BACK" -> group + ": the group was moved, and gets it again";
-            case "PASSED_OVER" -> group + ": passed over";
-            default -> (group.isEmpty() ? "" : group + ": ") + event.getWhat();
-        };
-    }
-
-    private static String sentence(MessageFate fate) {
-        String where = " " + place(fate.getPlace());
-        return switch (fate.getState()) {
-            case "UNREAD" -> "has yet to see it in" + where;
-            case "IN_WORK" ->
-                fate.getClient() + " works on it until " + time(fate.getUntilMillis()) + ", attempt "
-                        + fate.getAttempts();
-            case "COMES_AGAIN" ->
-                fate.getAttempts() == 0
-                        ? "gets it again: its consumer ended"
-                        : "failed " + fate.getAttempts() + (fate.getAttempts() == 1 ? " time" : " times")
-                                + ", and gets it again";
-            case "DONE" -> "done with it";
-            case "UNWANTED" ->
-                "does not want it: no filter of the group matches (" + String.join("; ", fate.getFiltersList()) + ")";
-            case "PASSED_OVER" -> "was moved past it";
-            case "DEAD_LETTER" -> "gave it up: it is a dead letter";
-            default -> fate.getState();
-        };
     }
 }

@@ -14,10 +14,11 @@ import io.argosy.cli.output.ControlCharacters;
 import io.argosy.proto.v1.FindMessagesRequest;
 import io.argosy.wire.name.ShownName;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -35,8 +36,6 @@ import picocli.CommandLine.Parameters;
         })
 public final class MessageCommand extends CommandGroup {
 
-    private static final String DEAD_LETTERS = "%DLQ%";
-
     /** {@code argosy message get}. */
     @Command(
             name = "get",
@@ -47,8 +46,7 @@ public final class MessageCommand extends CommandGroup {
     static final class Get extends OnCluster implements Runnable {
 
         /** As its topic has it; then as it waits, or as a dead letter. */
-        private static final Comparator<ShownMessage> BEST = Comparator.comparing(
-                        (ShownMessage message) -> message.topic().startsWith(DEAD_LETTERS))
+        private static final Comparator<ShownMessage> BEST = Comparator.comparing(ShownMessage::isLetter)
                 .thenComparing(message -> !message.isInQueue())
                 .thenComparing(ShownMessage::storedAt, Comparator.reverseOrder());
 
@@ -59,7 +57,7 @@ public final class MessageCommand extends CommandGroup {
         public void run() {
             boolean whole = true;
             for (String wanted : MessageFinder.ids(id)) {
-                Result result = search(common, FindMessagesRequest.newBuilder().setMessageId(wanted), 100, each -> {});
+                Result result = search(wanted);
                 Optional<ShownMessage> message = result.messages().stream().min(BEST);
                 if (message.isPresent()) {
                     common.show("Message", ShownMessage.FIELDS.json(message.get()), () -> text(message.get()));
@@ -68,6 +66,17 @@ public final class MessageCommand extends CommandGroup {
                 whole &= result.whole();
             }
             throw MessageFinder.missing(id.strip(), whole);
+        }
+
+        private Result search(String wanted) {
+            try (AdminClient admin = common.admin()) {
+                return new MessageFinder(admin, new EachBrokerGroup(common), common.timeout())
+                        .find(
+                                FindMessagesRequest.newBuilder()
+                                        .setMessageId(wanted)
+                                        .build(),
+                                100);
+            }
         }
 
         private static String text(ShownMessage message) {
@@ -99,13 +108,14 @@ public final class MessageCommand extends CommandGroup {
     @Command(
             name = "query",
             description = {
-                "Finds messages of a topic by a key that their producer gave them, such as an order number; the newest first.",
+                "Finds messages by a key that their producer gave them, such as an order number; the newest first.",
+                "Without a topic it looks in all that you may read, and says what became of each message.",
                 "Ends with 5 if not all of the log could be looked at in --timeout."
             })
     static final class ByKey extends OnCluster implements Callable<Integer> {
 
-        @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
-        private String topic = "";
+        @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Only in this topic")
+        private @Nullable String topic;
 
         @Option(
                 names = {"-k", "--key"},
@@ -120,11 +130,16 @@ public final class MessageCommand extends CommandGroup {
         @Override
         public Integer call() {
             if (key.isEmpty()) {
-                throw CommandFailure.usage(
-                        "--key is empty; 'argosy message list " + ShownName.last(topic) + "' lists all messages");
+                throw CommandFailure.usage("--key is empty; 'argosy message list "
+                        + (topic == null ? "TOPIC" : ShownName.last(topic)) + "' lists all messages");
             }
+            // A script whose variable is empty did not mean all of them.
+            CommandFailure.refusedIf("".equals(topic), "the name of the topic is empty; leave it out to look in all");
             return page.print(
-                    common, FindMessagesRequest.newBuilder().setTopic(topic).setKey(key));
+                    common,
+                    FindMessagesRequest.newBuilder()
+                            .setTopic(topic == null ? "" : topic)
+                            .setKey(key));
         }
     }
 
@@ -184,25 +199,48 @@ public final class MessageCommand extends CommandGroup {
                     !to.isEmpty() && fromMillis >= toMillis,
                     "--from " + from + " is not before --to " + to + ": no message can be between");
             request.setFromMillis(fromMillis).setToMillis(toMillis).setNewestFirst(!oldestFirst);
-            int[] code = {ExitCodes.OK};
-            Result result = search(common, request, limit, each -> code[0] = each.exitCode());
-            common.output().list("Message", result.messages(), ShownMessage.FIELDS);
+            EachBrokerGroup each = new EachBrokerGroup(common);
+            Result result;
+            boolean told = true;
+            try (AdminClient admin = common.admin()) {
+                result = new MessageFinder(admin, each, common.timeout()).find(request.build(), limit);
+                if (request.getTopic().isEmpty()) {
+                    told = print(common, Whereabouts.of(result.messages(), admin, common.timeout()));
+                } else {
+                    common.output().list("Message", result.messages(), ShownMessage.FIELDS);
+                }
+            }
             if (result.whole()) {
                 if (result.messages().isEmpty() && common.output().isTable()) {
                     common.say("argosy: " + nothing(request));
                 }
-                return code[0];
+                return told ? each.exitCode() : ExitCodes.PARTIAL;
             }
-            common.say(String.format(
-                    Locale.ROOT,
-                    "argosy: time was up after %,d MiB of the log: there may be more. A longer --timeout looks on, --from and"
-                            + " --to leave something out",
-                    result.readBytes() >> 20));
+            // Users are not told how much was read.
+            String read = result.readBytes() == 0
+                    ? ""
+                    : String.format(Locale.ROOT, " after %,d MiB of the log", result.readBytes() >> 20);
+            common.say("argosy: time was up" + read
+                    + ": there may be more. A longer --timeout looks on, --from and --to" + " leave something out");
             return ExitCodes.PARTIAL;
         }
 
+        /** @return whether it is known of all what became of them */
+        private static boolean print(CommonOptions common, List<Whereabouts> found) {
+            common.output().list("Message", found, Whereabouts.FIELDS);
+            long unknown =
+                    found.stream().filter(one -> one.outcomes().isEmpty()).count();
+            if (unknown > 0) {
+                common.say(
+                        "argosy: what became of " + unknown + " of them was not found out in time. A longer --timeout"
+                                + " looks on, 'argosy message explain ID' looks at one");
+            }
+            return unknown == 0;
+        }
+
         private String nothing(FindMessagesRequest.Builder request) {
-            String which = request.getTopic() + (from.isEmpty() && to.isEmpty() ? "" : " from that time");
+            String where = request.getTopic().isEmpty() ? "any topic that you may read" : request.getTopic();
+            String which = where + (from.isEmpty() && to.isEmpty() ? "" : " from that time");
             if (!request.getKey().isEmpty()) {
                 return "no message of " + which + " has this key";
             }
@@ -212,16 +250,6 @@ public final class MessageCommand extends CommandGroup {
             return request.getTags().isEmpty()
                     ? "there is no message of " + which
                     : "no message of " + which + " has this tag";
-        }
-    }
-
-    private static Result search(
-            CommonOptions common, FindMessagesRequest.Builder request, int limit, Consumer<EachBrokerGroup> asked) {
-        EachBrokerGroup each = new EachBrokerGroup(common);
-        try (AdminClient admin = common.admin()) {
-            Result result = new MessageFinder(admin, each, common.timeout()).find(request.build(), limit);
-            asked.accept(each);
-            return result;
         }
     }
 }

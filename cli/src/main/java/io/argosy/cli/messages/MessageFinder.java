@@ -1,18 +1,24 @@
 package io.argosy.cli.messages;
 
 import io.argosy.cli.basics.CommandFailure;
+import io.argosy.cli.basics.ExitCodes;
 import io.argosy.cli.connection.AdminClient;
 import io.argosy.cli.connection.EachBrokerGroup;
 import io.argosy.cli.connection.EachBrokerGroup.Part;
 import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.FindMessagesRequest;
 import io.argosy.proto.v1.FindMessagesResponse;
 import io.argosy.proto.v1.FoundMessage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BinaryOperator;
 import java.util.regex.Pattern;
 
 /** Asks all broker groups for messages, page by page, until there are enough, nothing is left, or time is up. */
@@ -34,6 +40,9 @@ final class MessageFinder {
 
     /** As all clients make them; that for Rust writes a part of its digits in lower case. */
     private static final Pattern ID = Pattern.compile("01[0-9A-Fa-f]{32}");
+
+    /** In all topics a message comes with its letters, which do not count: more are asked for than a small limit needs. */
+    private static final int COPIES_AT_ONCE = 100;
 
     private final AdminClient admin;
     private final EachBrokerGroup each;
@@ -61,8 +70,7 @@ final class MessageFinder {
     static CommandFailure missing(String id, boolean whole) {
         String reason;
         if (!ID.matcher(id).matches()) {
-            reason = "'" + id
-                    + "' is no message id; 'argosy message query TOPIC --key KEY' finds messages by their keys";
+            reason = "'" + id + "' is no message id; 'argosy message query --key KEY' finds messages by their keys";
         } else if (whole) {
             reason = "no message has the id " + id + ", or it was deleted, or you lack the right to describe its topic";
         } else {
@@ -90,6 +98,34 @@ final class MessageFinder {
         return new Result(messages.subList(0, Math.min(limit, messages.size())), whole, readBytes, diskBytes);
     }
 
+    private static boolean isInAllTopics(FindMessagesRequest request) {
+        return request.getTopic().isEmpty() && !request.getKey().isEmpty();
+    }
+
+    /** Each message once, however often it became a dead letter and was sent back: as its topic had it first, if that still has it. */
+    static List<ShownMessage> originals(List<ShownMessage> messages) {
+        Comparator<ShownMessage> best =
+                Comparator.comparing(ShownMessage::isLetter).thenComparing(ShownMessage::storedAt);
+        Map<List<String>, ShownMessage> originals = new LinkedHashMap<>();
+        messages.forEach(message -> originals.merge(message.original(), message, BinaryOperator.minBy(best)));
+        return new ArrayList<>(originals.values());
+    }
+
+    private FindMessagesResponse ask(Group group, FindMessagesRequest request) {
+        try {
+            return admin.ask(group, stub -> stub.findMessages(request));
+        } catch (CommandFailure e) {
+            // As "not found" it would be left out in silence, as if it had no such message.
+            if (isInAllTopics(request) && e.code().equals(Optional.of(AdminCode.ADMIN_CODE_NOT_FOUND))) {
+                throw new CommandFailure(
+                        ExitCodes.NOT_REACHABLE,
+                        "broker group " + group.name() + " runs an older version, which searches one topic at a time:"
+                                + " name the topic");
+            }
+            throw e;
+        }
+    }
+
     private Result find(Group group, FindMessagesRequest request, int limit, long endNanos) {
         List<ShownMessage> messages = new ArrayList<>();
         long readBytes = 0;
@@ -98,11 +134,14 @@ final class MessageFinder {
         do {
             FindMessagesRequest page = request.toBuilder()
                     .setNext(next)
-                    .setLimit(limit - messages.size())
+                    .setLimit(isInAllTopics(request) ? Math.max(limit, COPIES_AT_ONCE) : limit - messages.size())
                     .build();
-            FindMessagesResponse answer = admin.ask(group, stub -> stub.findMessages(page));
+            FindMessagesResponse answer = ask(group, page);
             for (FoundMessage found : answer.getMessagesList()) {
                 messages.add(ShownMessage.of(found, group.name()));
+            }
+            if (isInAllTopics(request)) {
+                messages = originals(messages);
             }
             readBytes += answer.getReadBytes();
             diskBytes += answer.getDiskBytes();

@@ -13,11 +13,13 @@ import io.argosy.client.ReceivedMessage;
 import io.argosy.proto.v1.FoundMessage;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.name.ResourceNames;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -187,6 +189,15 @@ public record ShownMessage(
         return offset.isPresent();
     }
 
+    boolean isLetter() {
+        return ResourceNames.isDeadLetters(topic);
+    }
+
+    /** Equal for a message, its dead letters, and what was sent back of those. */
+    List<String> original() {
+        return List.of(brokerGroup, id, isLetter() ? property("DLQ_ORIGIN_TOPIC") : topic);
+    }
+
     /** Such as {@code queue 3, offset 120}. */
     String place() {
         return offset.map(known -> "queue " + queueId + ", offset " + known)
@@ -200,6 +211,11 @@ public record ShownMessage(
 
     public String property(String name) {
         return content.properties.getOrDefault(name, "?");
+    }
+
+    /** Of a dead letter: what its consumer said; empty if it said nothing. */
+    public String failure() {
+        return content.properties.getOrDefault("DLQ_FAILURE", "");
     }
 
     /** For people; control characters are as they are. */

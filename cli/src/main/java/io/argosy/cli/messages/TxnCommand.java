@@ -76,12 +76,14 @@ public final class TxnCommand extends CommandGroup {
                         "messageId",
                         row -> row.open.getMessageId(),
                         Look.PLAIN.at(3).leftOut(1))
+                .json("keys", row -> row.open.getKeysList())
                 .json("ageMillis", row -> row.open.getAgeMillis())
                 .column("AGE", row -> seconds(row.open.getAgeMillis() / 1000))
                 .both("STATE", "state", row -> row.open.getParked() ? "parked" : "open")
                 .both("ASKED", "checks", row -> row.open.getChecks(), Look.PLAIN.leftOut(2))
                 .json("nextCheckMillis", row -> row.open.getNextCheckMillis())
-                .column("NEXT", row -> next(row.open.getNextCheckMillis()), Look.PLAIN.leftOut(3));
+                .column("NEXT", row -> next(row.open.getNextCheckMillis()), Look.PLAIN.leftOut(3))
+                .column("KEYS", row -> String.join(" ", row.open.getKeysList()), Look.SPARSE);
 
         private static String next(long millis) {
             return millis == 0 ? "never" : "in " + seconds(1 + millis / 1000);

@@ -16,6 +16,7 @@ import io.argosy.cli.servers.DevCluster;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
+import io.argosy.client.PushConsumer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -23,6 +24,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -197,6 +199,72 @@ final class MessageCommandsTest {
     }
 
     @Test
+    void anOrderNumberAloneFindsTheOrderAndWhyItFailed() throws IOException {
+        await().until(() -> run("raft", "features", "--raise").code() == 0);
+        assertThat(run("group", "create", "packers", "--attempts", "1").code()).isZero();
+        assertThat(run("produce", "sales", "-m", "sold", "-k", "order-378").code())
+                .isZero();
+        assertThat(run("consume", "sales", "-g", "books", "-n", "1").code()).isZero();
+        assertThat(run("produce", "calls", "-m", "x", "-k", "order-378", "--after", "1h")
+                        .code())
+                .isZero();
+        for (String key : List.of("order-378", "order-4711", "abroad")) {
+            assertThat(run("produce", "boxes", "-m", "box", "-k", key).code()).isZero();
+        }
+        String kind = "java.lang.IllegalArgumentException: no weight: [order-#]";
+        try (ArgosyClient client =
+                ArgosyClient.builder().endpoints(cluster.endpoints()).build()) {
+            PushConsumer packers = client.pushConsumer("packers")
+                    .subscribe("boxes")
+                    .listener(message -> {
+                        throw new IllegalArgumentException("no weight: " + message.keys());
+                    })
+                    .build();
+            try (packers) {
+                awaitLetters("packers", 3);
+                Run sent = run("dlq", "redrive", "packers", "--where", "DLQ_FAILURE_KIND = '" + kind + "'");
+                assertThat(sent.out()).as(sent.err()).contains("sent 2 dead letters");
+                awaitLetters("packers", 5);
+            }
+        }
+
+        assertThat(run("dlq", "reasons", "packers", "-o", "json").json().get("reasons"))
+                .extracting(row -> row.get("letters") + " " + row.get("failure").asText())
+                .containsExactly("4 " + kind, "1 java.lang.IllegalArgumentException: no weight: [abroad]");
+        JsonNode found = run("message", "query", "--key", "order-378", "-o", "json")
+                .json()
+                .get("items");
+        assertThat(found).extracting(item -> item.get("topic").asText()).containsExactly("boxes", "calls", "sales");
+        assertThat(found.at("/0/outcomes/0/failure").asText()).endsWith("no weight: [order-378]");
+        assertThat(run("message", "query", "--key", "order-378").out())
+                .contains("packers: dead letter 2 times", "waits until", "books: done");
+        assertThat(run("message", "query", "--key", "order-378", "-n", "1", "-o", "jsonl")
+                        .out()
+                        .lines())
+                .hasSize(1);
+        String life =
+                run("message", "explain", found.at("/0/messageId").asText()).out();
+        assertThat(life).contains("failed, and no attempt follows (java.lang.").doesNotContain("comes again");
+        assertThat(life.substring(life.indexOf("Now:")).lines())
+                .containsExactly(
+                        "Now:",
+                        "  packers: gave it up 2 times: it is a dead letter (java.lang.IllegalArgumentException: no weight:"
+                                + " [order-378])");
+        assertThat(run("message", "list", "boxes", "-o", "json").out())
+                .as("what went back is as it was")
+                .doesNotContain("DLQ_");
+    }
+
+    private void awaitLetters(String group, int count) {
+        await().atMost(Duration.ofSeconds(90))
+                .until(() -> run("message", "list", "%DLQ%" + group, "-o", "jsonl")
+                                .out()
+                                .lines()
+                                .count()
+                        == count);
+    }
+
+    @Test
     void aSearchThatCannotFindAnythingSaysSo() {
         assertThat(run("produce", "finds", "-m", "x", "--key", "a").code()).isZero();
 
@@ -205,6 +273,8 @@ final class MessageCommandsTest {
 
         assertThat(noKey.code()).isZero();
         assertThat(noKey.err()).contains("no message of finds has this key");
+        assertThat(run("message", "query", "--key", "b").err()).contains("no message of any topic that you may read");
+        assertThat(run("message", "query", "", "--key", "a").code()).isEqualTo(ExitCodes.REFUSED);
         assertThat(noId.code()).isEqualTo(ExitCodes.REFUSED);
         assertThat(noId.err()).contains("'a' is no message id").contains("--key");
         for (Run wrong : List.of(

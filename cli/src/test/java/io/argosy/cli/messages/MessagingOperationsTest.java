@@ -95,7 +95,9 @@ final class MessagingOperationsTest {
     @Test
     void transactionsThatNobodyEndsAreListedAndEnded() throws IOException {
         try (Producer producer = client.producer().build()) {
-            producer.sendInTransaction(message("invoices", "paid"));
+            producer.sendInTransaction(Message.builder("invoices", "paid".getBytes(UTF_8))
+                    .keys("order-9000")
+                    .build());
             producer.sendInTransaction(message("invoices", "cancelled"));
         }
 
@@ -105,6 +107,8 @@ final class MessagingOperationsTest {
             assertThat(transaction.get("state").asText()).isEqualTo("open");
             assertThat(transaction.get("nextCheckMillis").asLong()).isPositive();
         });
+        assertThat(open.get(0).at("/keys/0").asText()).isEqualTo("order-9000");
+        assertThat(run("txn", "list").out()).contains("order-9000");
         assertThat(run("txn", "commit", open.get(0).get("transactionId").asText())
                         .code())
                 .isZero();

@@ -7,9 +7,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.cli.OperatedCluster;
 import io.argosy.cli.Run;
 import io.argosy.cli.basics.ExitCodes;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.PushConsumer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -75,6 +78,13 @@ final class OperatorUsersTest {
         return list.json().get("items").findValuesAsText("name");
     }
 
+    private static List<String> topicsWith(String user, String key) throws IOException {
+        return done(user, "message", "query", "--key", key, "-o", "json")
+                .json()
+                .get("items")
+                .findValuesAsText("topic");
+    }
+
     @Test
     void aSuperuserNeedsNoClusterSecretForUsersAndRights() throws IOException {
         keep("lead", done("root", "user", "create", "lead", "--superuser", "-o", "json"));
@@ -117,6 +127,7 @@ final class OperatorUsersTest {
                 .contains("\"lacks\":\"subscribe topic:clerk-a\"")
                 .doesNotContain("secret text", "key-7");
         refused("subscribe topic:clerk-a", "clerk", "message", "query", "clerk-a", "--key", "key-7");
+        assertThat(topicsWith("clerk", "key-7")).isEmpty();
         String id = found.get("messageId").asText();
         assertThat(done("clerk", "message", "explain", id, "-o", "json").out())
                 .contains("stored in clerk-a")
@@ -125,9 +136,57 @@ final class OperatorUsersTest {
 
         done("root", "acl", "grant", "clerk", "subscribe", "topic:clerk-a");
         assertThat(done("clerk", "message", "get", id).out()).contains("a secret text", "key-7");
+        assertThat(topicsWith("clerk", "key-7")).containsExactly("clerk-a");
+        assertThat(topicsWith("root", "key-7")).containsExactly("clerk-b", "clerk-a");
         done("root", "acl", "grant", "clerk", "manage", "topic:clerk-*");
         done("clerk", "topic", "alter", "clerk-b", "--retention", "2h");
         done("clerk", "topic", "delete", "clerk-b", "--yes");
+    }
+
+    @Test
+    void whatAConsumerSaidNeedsTheRightsToItsTopicAndItsGroup() throws IOException {
+        done("root", "topic", "create", "loans");
+        done("root", "group", "create", "lenders", "--delays", "1h");
+        List<String> ids = new ArrayList<>();
+        for (String key : List.of("loan-1", "loan-22")) {
+            ids.add(cluster.run("produce", "loans", "-m", "x", "-k", key, "-o", "json")
+                    .json()
+                    .get("messageId")
+                    .asText());
+        }
+        try (ArgosyClient client =
+                ArgosyClient.builder().endpoints(cluster.endpoints()).build()) {
+            PushConsumer lenders = client.pushConsumer("lenders")
+                    .subscribe("loans")
+                    .listener(message -> {
+                        throw new IllegalStateException("broke: " + message.keys());
+                    })
+                    .build();
+            try (lenders) {
+                await().atMost(Duration.ofSeconds(90))
+                        .until(() -> done("root", "group", "describe", "lenders")
+                                .out()
+                                .contains(
+                                        "another attempt: 2, after java.lang.IllegalStateException: broke: [loan-#]"));
+            }
+        }
+
+        for (List<String> rights :
+                List.of(List.of("topic:loans"), List.of("group:lenders"), List.of("topic:loans", "group:lenders"))) {
+            String user = "reads-" + String.join("-", rights).replace(':', '-');
+            keep(user, done("root", "user", "create", user, "-o", "json"));
+            done("root", "acl", "grant", user, "describe", "topic:loans");
+            done("root", "acl", "grant", user, "describe", "group:lenders");
+            rights.forEach(right -> done("root", "acl", "grant", user, "subscribe", right));
+
+            for (Run told : List.of(
+                    done(user, "group", "describe", "lenders", "-o", "json"),
+                    done(user, "message", "explain", ids.get(0), "-o", "json"))) {
+                assertThat(told.out().contains("broke: "))
+                        .as(user + ": " + told.out())
+                        .isEqualTo(rights.size() == 2);
+            }
+        }
     }
 
     @Test

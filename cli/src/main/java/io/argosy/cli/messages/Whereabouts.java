@@ -1,0 +1,79 @@
+package io.argosy.cli.messages;
+
+import io.argosy.cli.basics.CommandFailure;
+import io.argosy.cli.basics.ExitCodes;
+import io.argosy.cli.connection.AdminClient;
+import io.argosy.cli.output.Fields;
+import io.argosy.cli.output.Look;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.ExplainMessageRequest;
+import io.argosy.proto.v1.ExplainMessageResponse;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * A message that was found in some topic, and what became of it there.
+ *
+ * @param outcomes empty if they could not be found out
+ */
+record Whereabouts(ShownMessage message, Optional<List<Outcome>> outcomes) {
+
+    static final Fields<Whereabouts> FIELDS = new Fields<Whereabouts>()
+            .column("ID", found -> found.message.id())
+            .column("TOPIC", found -> found.message.topic())
+            .column("STORED", found -> found.message.storedAt(), Look.PLAIN.leftOut(2))
+            .column("WHAT BECAME OF IT", Whereabouts::brief, Look.PLAIN.broken())
+            .column("BODY", found -> found.message.body(), Look.PLAIN.leftOut(1).broken())
+            .json(Whereabouts::message, ShownMessage.FIELDS)
+            .json("outcomes", found -> found.outcomes.map(Outcome.FIELDS::array));
+
+    /** Asks for one after the other, since each is a search, until time is up. */
+    static List<Whereabouts> of(List<ShownMessage> messages, AdminClient admin, Duration patience) {
+        long endNanos = System.nanoTime() + patience.toNanos();
+        Map<String, Group> groups = admin.groups().stream().collect(Collectors.toMap(Group::name, group -> group));
+        List<Whereabouts> all = new ArrayList<>();
+        for (ShownMessage message : messages) {
+            Optional<List<Outcome>> outcomes = Optional.ofNullable(groups.get(message.brokerGroup()))
+                    .filter(group -> System.nanoTime() - endNanos < 0)
+                    .flatMap(group -> outcomes(message, admin, group));
+            all.add(new Whereabouts(message, outcomes));
+        }
+        return all;
+    }
+
+    private static Optional<List<Outcome>> outcomes(ShownMessage message, AdminClient admin, Group group) {
+        ExplainMessageRequest request =
+                ExplainMessageRequest.newBuilder().setMessageId(message.id()).build();
+        ExplainMessageResponse life;
+        try {
+            life = admin.ask(group, stub -> stub.explainMessage(request));
+        } catch (CommandFailure e) {
+            if (e.exitCode() != ExitCodes.NOT_REACHABLE) {
+                throw e;
+            }
+            return Optional.empty(); // The command says that it is not known; the message is worth showing.
+        }
+        return life.getPartial()
+                ? Optional.empty()
+                : Optional.of(Outcome.of(life).stream()
+                        .filter(outcome -> outcome.topic().equals(message.topic()))
+                        .toList());
+    }
+
+    private String brief() {
+        if (!message.isInQueue()) {
+            return message.place();
+        }
+        if (message.isLetter()) {
+            return "a dead letter";
+        }
+        return outcomes.map(known -> known.isEmpty()
+                        ? "not read yet"
+                        : known.stream().map(Outcome::brief).collect(Collectors.joining("; ")))
+                .orElse("not known");
+    }
+}
