@@ -10,6 +10,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -124,6 +125,7 @@ class ConsoleIT {
                 "groups/-reads",
                 "groups/" + LONG_GROUP + "?hours=24",
                 "messages?topic=-looks",
+                "messages?key=" + URLEncoder.encode(MARKUP, StandardCharsets.UTF_8),
                 "messages/" + found.at("/items/0/messageId").asText(),
                 "messages/nothing",
                 "dead",
@@ -164,6 +166,8 @@ class ConsoleIT {
                 .readTree(cluster.argosy("timer", "list", "-o", "json"))
                 .at("/items/0/messageId")
                 .asText();
+        show("timers");
+        assertThat(browser.evaluate("document.querySelector('main td a').hash")).isEqualTo("#/messages/" + later);
         assertThat(show("messages/" + later)).contains("It waits for its time.");
         assertThat(browser.errors()).isEmpty();
     }

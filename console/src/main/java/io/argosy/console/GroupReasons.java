@@ -34,6 +34,10 @@ public final class GroupReasons {
             reasons.add(stands(facts));
         }
         facts.described().path("refusedFilters").forEach(filter -> reasons.add(refused(filter)));
+        JsonNode failures = facts.described().path("failures");
+        for (int i = 0; i < Math.min(failures.size(), FAILING_MAX); i++) {
+            reasons.add(failure(failures.get(i)));
+        }
         int failing = 0;
         for (JsonNode message : facts.described().path("failing")) {
             if (failing++ < FAILING_MAX) {
@@ -132,6 +136,23 @@ public final class GroupReasons {
                         .put("client", text(filter, "client"))
                         .put("topic", text(filter, "topic"))
                         .put("expression", text(filter, "expression")));
+    }
+
+    private static Reason failure(JsonNode counted) {
+        long messages = counted.path("messages").asLong();
+        boolean more = counted.path("more").asBoolean();
+        return new Reason(
+                "late",
+                "FAILURE",
+                number(messages) + (more ? " or more" : "")
+                        + (messages == 1 && !more ? " message of " : " messages of ") + text(counted, "topic")
+                        + " failed with " + text(counted, "failure"),
+                "Mend the cause: after its last attempt a message becomes a dead letter.",
+                figures()
+                        .put("topic", text(counted, "topic"))
+                        .put("failure", text(counted, "failure"))
+                        .put("messages", messages)
+                        .put("more", more));
     }
 
     private static Reason failing(JsonNode message) {

@@ -19,22 +19,22 @@ final class MessageAnswers {
         this.asking = asking;
     }
 
-    /** Those of the busiest topic if none is named. */
+    /** If no topic is named: those of all topics that have the key, and without a key those of the busiest one. */
     void list(ObjectNode answer, Known known, Map<String, String> query) throws Asking.Failure {
         String topic = query.getOrDefault("topic", "");
-        if (topic.isEmpty()) {
+        String key = query.getOrDefault("key", "");
+        if (topic.isEmpty() && key.isEmpty()) {
             topic = known.topics().stream()
                     .min(Lists.topicOrder(Map.of()))
                     .map(Topic::name)
                     .orElse("");
         }
         answer.put("topic", topic);
-        if (topic.isEmpty()) {
+        if (topic.isEmpty() && key.isEmpty()) {
             return;
         }
         known.topic(topic)
                 .ifPresent(found -> answer.put("type", found.row().path("type").asText()));
-        String key = query.getOrDefault("key", "");
         int skip = skip(query);
         // One more tells whether there are older ones.
         List<String> words = new ArrayList<>(
@@ -50,7 +50,9 @@ final class MessageAnswers {
         if (!query.getOrDefault("to", "").isEmpty()) {
             words.add("--to=" + query.get("to"));
         }
-        words.addAll(List.of("--", topic));
+        if (!topic.isEmpty()) {
+            words.addAll(List.of("--", topic));
+        }
         Asking.Told found = asking.told(words);
         List<JsonNode> items = new ArrayList<>();
         found.json().path("items").forEach(items::add);

@@ -52,6 +52,7 @@ class ConsoleTest {
                     """;
             case "group list" -> GROUPS;
             case "message list --limit=26 -- orders" -> messages(26);
+            case "message query --limit=26 --key=order-7" -> messages(2);
             case "message list --limit=51 --to=2026-01-31T12:00:00.001Z -- orders" -> messages(30);
             default -> json ? "{}" : "done";
         };
@@ -129,6 +130,14 @@ class ConsoleTest {
         assertThat(groups.get(1).path("lag").isNull()).isTrue();
         assertThat(json(get("/api/groups?find=%3Cb%3E")).path("all").asInt()).isEqualTo(1);
         assertThat(get("/api/groups").headers().firstValue("content-type")).hasValue("application/json");
+    }
+
+    @Test
+    void aKeyWithoutATopicIsLookedForInAll() throws Exception {
+        JsonNode found = json(get("/api/messages?key=order-7"));
+
+        assertThat(found.path("topic").asText()).isEmpty();
+        assertThat(found.path("messages")).hasSize(2);
     }
 
     @Test

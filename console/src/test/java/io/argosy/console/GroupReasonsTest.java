@@ -22,6 +22,20 @@ class GroupReasonsTest {
     }
 
     @Test
+    void failuresAreCountedByWhatConsumersSaid() {
+        described
+                .putArray("failures")
+                .addObject()
+                .put("topic", "parcels")
+                .put("failure", "NoWeight: order-#")
+                .put("messages", 58);
+
+        assertThat(GroupReasons.of(facts(20, 2, 3, NONE, NONE)))
+                .extracting(Reason::what)
+                .contains("58 messages of parcels failed with NoWeight: order-#");
+    }
+
+    @Test
     void aPauseSaysWhenItEndsAndWhy() {
         described.put("pausedUntil", "2030-01-01T00:00:00Z").put("pauseReason", "bad release");
 

@@ -140,10 +140,10 @@ function note(text) {
   setTimeout(() => told.remove(), 5000);
 }
 
-// ---------------------------------------------------------------- search for topics and groups, by part of a name
+// ---------------------------------------------------------------- search: topics and groups by part of a name, messages by id or key
 
 function search() {
-  let found = [], at = -1, asked = 0;
+  let found = [], foundFor = '', at = -1, asked = 0;
   const list = h('ul.found', { id: 'found', role: 'listbox', hidden: true });
   const input = h('input', {
     type: 'search', id: 'search', role: 'combobox', 'aria-controls': 'found', 'aria-expanded': 'false', 'aria-autocomplete': 'list', autocomplete: 'off', spellcheck: 'false',
@@ -151,10 +151,18 @@ function search() {
     oninput: look, onfocus: look, onblur: () => setTimeout(close, 150),
     onkeydown: event => {
       if (event.key === 'ArrowDown' || event.key === 'ArrowUp') { event.preventDefault(); mark(at + (event.key === 'ArrowDown' ? 1 : -1)); }
-      else if (event.key === 'Enter' && found.length) { location.hash = found[Math.max(0, at)].href; input.blur(); }
+      else if (event.key === 'Enter' && !event.isComposing) go();
       else if (event.key === 'Escape') input.blur();
     },
   });
+  /** What was pasted and entered at once has no list yet. */
+  async function go() {
+    const text = input.value.trim();
+    if (text !== foundFor) await look();
+    if (!text || text !== foundFor) return;
+    location.hash = found[Math.max(0, at)].href;
+    input.blur();
+  }
   function close() { list.hidden = true; input.setAttribute('aria-expanded', 'false'); }
   function mark(to) {
     at = Math.max(0, Math.min(found.length - 1, to));
@@ -166,11 +174,11 @@ function search() {
     if (!text) return close();
     const answer = await ask('find', { text }).catch(() => ({}));
     if (mine !== asked) return;
-    found = [...(/^01[0-9A-F]{32}$/i.test(text) ? [{ page: 'messages', name: text }] : []), ...(answer.found || [])].map(each => ({ ...each, href: link(each.page, each.name) }));
-    // A key can be any text: it is looked for only if somebody wants that.
-    const here = where(), topic = here.page === 'topics' ? here.thing : here.query.get('topic');
-    if (!found.length) found = [{ page: 'messages', name: text, href: link('messages', '', { ...(topic && { topic }), key: text }), key: true }];
-    list.replaceChildren(...found.map((f, i) => h('li', { id: 'found-' + i, role: 'option', onmousedown: () => { location.hash = f.href; } }, name(f.name), h('small', {}, f.key ? L('look for this key in Messages', '在消息中查找这个键') : f.page === 'groups' ? L('group', '消费组') : f.page === 'messages' ? L('message', '消息') : L('topic', '主题')))));
+    // A key can be any text, a name or an id too. Ids of classic clients look like many keys.
+    const id = { page: 'messages', name: text }, named = each => ({ ...each, href: link(each.page, each.name) }), sure = /^01[0-9A-F]{32}$/i.test(text);
+    found = [...(sure ? [named(id)] : []), ...(answer.found || []).map(named), { ...id, href: link('messages', '', { key: text }), key: true }, ...(!sure && /^[0-9A-F]{32,}$/i.test(text) ? [named(id)] : [])];
+    foundFor = text;
+    list.replaceChildren(...found.map((f, i) => h('li', { id: 'found-' + i, role: 'option', onmousedown: () => { location.hash = f.href; } }, name(f.name), h('small', {}, f.key ? L('look for this key in all topics', '在所有主题中查找这个键') : f.page === 'groups' ? L('group', '消费组') : f.page === 'messages' ? L('message', '消息') : L('topic', '主题')))));
     at = -1;
     list.hidden = false;
     input.setAttribute('aria-expanded', 'true');

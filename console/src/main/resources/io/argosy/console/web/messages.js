@@ -3,11 +3,11 @@
 import { L, b, breaks, clock, h, last, n, name, one, option, s, say, state, table } from './parts.js';
 import { chart } from './charts.js';
 import { actButton, link } from './frame.js';
-import { empty, head, noReader, noTopics, none, page, part, produce, routes, why } from './pages.js';
+import { empty, failure, head, noReader, noTopics, none, page, part, produce, routes, why } from './pages.js';
 
 const words = query => {
   const topic = query.get('topic') || '', key = query.get('key') || '', from = query.get('from') || '', where = query.get('where') || '', to = query.get('to') || '';
-  return ['argosy', 'message', key ? 'query' : 'list', ...(key ? option('--key', key) : []), ...(from ? option('--from', from) : []), ...(to ? option('--to', to) : []), ...(where && !key ? option('--where', where) : []), ...last(topic)];
+  return ['argosy', 'message', key ? 'query' : 'list', ...(key ? option('--key', key) : []), ...(from ? option('--from', from) : []), ...(to ? option('--to', to) : []), ...(where && !key ? option('--where', where) : []), ...(topic ? last(topic) : [])];
 };
 
 function tools(query, topic) {
@@ -17,7 +17,7 @@ function tools(query, topic) {
     const values = Object.fromEntries([...new FormData(event.target)].map(([key, value]) => [key, value.trim()]).filter(([, value]) => value));
     location.hash = values.id ? link('messages', values.id) : link('messages', '', values);
   } },
-    field('topic', L('Topic', '主题'), topic), field('key', L('Key, such as an order number', '键，例如订单号'), query.get('key') || ''), field('from', L('Not older than', '不早于'), query.get('from') || '', '1h'),
+    field('topic', L('Topic', '主题'), topic, L('all, for a key', '按键查找时可留空')), field('key', L('Key, such as an order number', '键，例如订单号'), query.get('key') || ''), field('from', L('Not older than', '不早于'), query.get('from') || '', '1h'),
     field('where', L('Condition on properties, not the body', '属性条件（不含消息内容）'), query.get('where') || '', "region = 'eu'"), field('id', L('Or a message id', '或消息 id'), ''), h('button', {}, L('Find', '查找')));
 }
 
@@ -32,26 +32,70 @@ function stay(asked) {
   if (/^#\/messages(\?|$)/.test(location.hash)) history.replaceState(null, '', link('messages', '', asked));
 }
 
+const changed = (query, changes) => link('messages', '', Object.fromEntries(Object.entries({ ...Object.fromEntries(query), ...changes }).filter(([, value]) => value)));
+
+const pager = (a, query) => (a.older || query.get('to')) && h('div.pager.w12', {}, query.get('to') && h('a', { href: changed(query, { to: '', skip: '' }) }, L('The newest', '最新')), a.older && h('a', { href: changed(query, a.older) }, L('Older ones', '更早的')));
+
+const notAll = () => L('Not all of the log was looked at: say a time to look at less of it.', '尚未查找全部日志：请指定时间以缩小范围。');
+
 routes.messages = (thing, query) => (thing ? lifePage(thing) : page('messages', query, L('Messages', '消息'), words(query), a => {
   const topic = a.topic, key = query.get('key'), list = a.messages || [];
+  if (!topic && key) return everywhere(a, query);
   if (!topic) return [head({ title: L('Messages', '消息'), sentence: noTopics(a) })];
   const asked = new URLSearchParams(query);
   asked.set('topic', topic);
   if (!query.get('topic')) stay(asked);
-  const go = changes => link('messages', '', Object.fromEntries(Object.entries({ ...Object.fromEntries(asked), ...changes }).filter(([, value]) => value)));
   return [
     head({
       title: L('Messages', '消息'), says: words(asked), acts: actButton(L('Send a message', '发送消息'), () => produce(topic, a.type === 'fifo')),
       sentence: key ? (list.length && (a.older || query.get('to')) ? say('Messages of {t} with the key {k}.', '{t} 中键为 {k} 的消息。', { t: topic, k: b(h('bdi', {}, key)) }) : list.length ? say('{n} {m} of {t} {have} the key {k}.', '{t} 中有 {n} 条消息的键为 {k}。', { n: b(n(list.length)), m: one(list.length, 'message', 'messages'), have: one(list.length, 'has', 'have'), t: topic, k: b(h('bdi', {}, key)) }) : say('No message of {t} has the key {k}.', '{t} 中没有键为 {k} 的消息。', { t: topic, k: b(h('bdi', {}, key)) }))
         : list.length ? (query.get('to') ? say('Older ones of {t}.', '{t} 的更早消息。', { t: b(topic) }) : say('The newest of {t}.', '{t} 的最新消息。', { t: b(topic) })) : say('{t} has no such message.', '{t} 中没有符合条件的消息。', { t: b(topic) }),
-      more: !a.whole && L('Not all of the log was looked at: say a time to look at less of it.', '尚未查找全部日志：请指定时间以缩小范围。'),
+      more: a.whole ? key && h('a', { href: changed(asked, { topic: '', to: '', skip: '' }) }, L('Look in all topics', '在所有主题中查找')) : notAll(),
     }),
     tools(asked, topic),
     list.length > 0 && h('div.w12', {}, table([{ en: 'Key', zh: '键', wide: true }, { en: 'Stored', zh: '写入时间', num: true }, { en: 'Queue/offset', zh: '队列/位点', num: true, less: true }, { en: 'Tag', zh: '标签', less: true }, { en: 'Body', zh: '内容', long: true }],
       list.map(m => [name(m.keys[0] || m.messageId, link('messages', m.messageId)), clock(Date.parse(m.storedAt), true), place(m), m.tag || '–', h('code.body', { dir: 'auto' }, body(m))]), L('Messages', '消息'))),
-    (a.older || query.get('to')) && h('div.pager.w12', {}, query.get('to') && h('a', { href: go({ to: '', skip: '' }) }, L('The newest', '最新')), a.older && h('a', { href: go(a.older) }, L('Older ones', '更早的'))),
+    pager(a, asked),
   ];
 }, null, a => tools(query, a.topic)));
+
+// ---------------------------------------------------------------- a key in all topics
+
+const GROUPS_SHOWN = 4;
+
+/** What needs somebody comes first. */
+const worst = o => ['DEAD_LETTER', 'COMES_AGAIN', 'IN_WORK', 'UNREAD', 'DONE', o.state].indexOf(o.state);
+
+const isLetter = m => m.topic.startsWith('%DLQ%');
+
+function became(m) {
+  if (m.waits) return state('rest', place(m));
+  if (isLetter(m)) return [state('wrong', L('dead letter', '死信')), failure(m.properties.DLQ_FAILURE)];
+  if (!m.outcomes?.length) return state('none', m.outcomes ? L('not read yet', '尚未读取') : L('not known', '未知'));
+  const all = [...m.outcomes].sort((x, y) => worst(x) - worst(y)), rest = all.length - GROUPS_SHOWN;
+  return [all.slice(0, GROUPS_SHOWN).map(o => h('div', {}, h('div.became', {}, name(o.name, link('groups', o.name)), outcome(o)), failure(o.failure))),
+    rest > 0 && h('a.small', { href: link('messages', m.messageId) }, L(`and ${rest} more`, `另有 ${rest} 个`))];
+}
+
+function everywhere(a, query) {
+  const list = a.messages, key = query.get('key'), k = b(h('bdi', {}, key)), topics = new Set(list.map(m => m.topic)).size;
+  const dead = list.filter(m => isLetter(m) || m.outcomes?.some(o => o.state === 'DEAD_LETTER')).length;
+  const where = L(a.user ? 'that you may read' : 'of the cluster', a.user ? '您可以读取的' : '集群的');
+  return [
+    head({
+      title: L('Messages', '消息'), says: words(query),
+      sentence: !list.length ? (a.whole ? say('No message has the key {k}.', '没有键为 {k} 的消息。', { k }) : say('No message with the key {k} was found.', '未找到键为 {k} 的消息。', { k }))
+        : a.older || query.get('to') ? say('Messages with the key {k}.', '键为 {k} 的消息。', { k })
+          : [say('{n} {m} in {t} {topics} {have} the key {k}.', '{t} 个主题中有 {n} 条消息的键为 {k}。', { n: b(n(list.length)), m: one(list.length, 'message', 'messages'), t: n(topics), topics: one(topics, 'topic', 'topics'), have: one(list.length, 'has', 'have'), k }),
+            dead > 0 && say(' {n} {are}.', '其中 {n} 条是死信。', { n: b(n(dead)), are: one(dead, 'is a dead letter', 'are dead letters') })],
+      more: a.whole ? L(`All topics ${where} were searched.`, `已查找${where}所有主题。`) : notAll(),
+    }),
+    tools(query, ''),
+    list.length > 0 && h('div.w12', {}, table([{ en: 'Key', zh: '键', wide: true }, { en: 'Topic', zh: '主题', wide: true }, { en: 'Stored', zh: '写入时间', num: true }, { en: 'Tag', zh: '标签', less: true }, { en: 'What became of it', zh: '后来怎样', long: true }],
+      list.map(m => [name(key, link('messages', m.messageId)), name(m.topic, link('topics', m.topic)), clock(Date.parse(m.storedAt), true), m.tag || '–', became(m)]), L('Messages', '消息'))),
+    pager(a, query),
+  ];
+}
 
 // ---------------------------------------------------------------- the life of one
 
@@ -59,16 +103,21 @@ routes.messages = (thing, query) => (thing ? lifePage(thing) : page('messages', 
 const chinese = {
   STORED: e => `写入 ${e.topic}${at(e)}${safe(e)}`, SENT_AGAIN: () => '客户端重复发送，只保存一次', WAITS_FOR_TIME: e => `等待投递，时间 ${clock(Date.parse(e.until), true)}${safe(e)}`, WAITS_FOR_COMMIT: e => `等待事务结束${safe(e)}`,
   CAME_DUE: e => `到期，写入 ${e.topic}${at(e)}`, COMMITTED: e => `事务已提交，写入 ${e.topic}${at(e)}`, WITHDRAWN: () => '已撤回或事务已回滚，不会投递',
-  TAKEN: e => `${e.group}：由 ${e.client} 取走，第 ${e.attempt} 次，到 ${clock(Date.parse(e.until), true)} 为止`, EXTENDED: e => `${e.group}：${e.client} 延长到 ${clock(Date.parse(e.until), true)}`, RETURNED: e => `${e.group}：失败或放回，${clock(Date.parse(e.until), true)} 起再次投递`,
-  ACKNOWLEDGED: e => `${e.group}：已完成`, DEAD_LETTER: e => `${e.group}：成为死信${e.reason ? `（${why(e.reason)}）` : ''}`, SENT_BACK: e => `${e.group}：从死信送回 ${e.to.topic}${at(e.to)}`, WENT_BACK: e => `${e.group}：位点回退，再次投递`, PASSED_OVER: e => `${e.group}：已跳过`,
+  TAKEN: e => `${e.group}：由 ${e.client} 取走，第 ${e.attempt} 次，到 ${clock(Date.parse(e.until), true)} 为止`, EXTENDED: e => `${e.group}：${e.client} 延长到 ${clock(Date.parse(e.until), true)}`, 
+  RETURNED: e => `${e.group}：${e.failure ? '失败' : '失败或放回'}，${e.last ? '不再投递' : e.until ? `${clock(Date.parse(e.until), true)} 起再次投递` : '将再次投递'}`,
+  ACKNOWLEDGED: e => `${e.group}：已完成`, DEAD_LETTER: e => `${e.group}：成为死信${e.reason ? `，${why(e.reason)}` : ''}`, SENT_BACK: e => `${e.group}：从死信送回 ${e.to.topic}${at(e.to)}`, WENT_BACK: e => `${e.group}：位点回退，再次投递`, PASSED_OVER: e => `${e.group}：已跳过`,
 };
-const safe = e => (e.majorityBy ? `；多数副本在 ${clock(Date.parse(e.majorityBy), true)} 前已落盘` : '');
+const safe = e => (e.majorityBy ? `；多数副本在 ${clock(Date.parse(e.majorityBy), true)} 前已写入` : '；多数副本已写入');
 const at = e => (e.queueOffset === undefined ? '' : `（队列 ${e.queueId}，位点 ${n(e.queueOffset)}）`);
 
 const outcomes = {
-  UNREAD: () => state('none', L('not read yet', '尚未读取')), IN_WORK: () => state('well', L('in work', '处理中')), COMES_AGAIN: g => state('late', L(`failed ${g.attempts} ${one(g.attempts, 'time', 'times')}`, `失败 ${g.attempts} 次`)),
-  DONE: () => state('well', L('done', '已完成')), UNWANTED: () => state('none', L('not wanted', '被过滤')), PASSED_OVER: () => state('none', L('passed over', '被跳过')), DEAD_LETTER: () => state('wrong', L('dead letter', '死信')), SENT_BACK: () => state('none', L('dead letter, sent back', '死信，已送回')),
+  UNREAD: () => state('none', L('not read yet', '尚未读取')), IN_WORK: () => state('well', L('in work', '处理中')), COMES_AGAIN: g => state(g.last ? 'wrong' : 'late', g.attempts ? L(`failed ${times(g.attempts)}`, `失败 ${g.attempts} 次`) : L('comes again', '将再次投递')),
+  DONE: () => state('well', L('done', '已完成')), UNWANTED: () => state('none', L('not wanted', '被过滤')), PASSED_OVER: () => state('none', L('passed over', '被跳过')), DEAD_LETTER: g => state('wrong', g.deadLetters > 1 ? L(`dead letter, ${times(g.deadLetters)}`, `死信，${g.deadLetters} 次`) : L('dead letter', '死信')),
 };
+const times = count => `${count} ${one(count, 'time', 'times')}`;
+
+/** How one consumer group stands to a message, however often that was sent back to it. */
+const outcome = g => [outcomes[g.state]?.(g) ?? state('none', g.state), g.deadLetters > 0 && g.state !== 'DEAD_LETTER' && h('span.small', {}, L(`was a dead letter ${times(g.deadLetters)}`, `曾 ${g.deadLetters} 次成为死信`))];
 
 /** Of a message that has no place in a queue, so that no group can read it. */
 const outside = {
@@ -88,11 +137,12 @@ function attempts(group, events, from, to) {
   });
 }
 
+/** The command ends its sentence with the failure. Here that has a line of its own, unless it is the same as the group's last one. */
+const said = e => (e.failure ? e.text.replace(` (${e.failure})`, '') : e.text);
+const newFailure = (e, events) => events.slice(0, events.indexOf(e)).findLast(x => x.group === e.group && x.failure)?.failure !== e.failure && failure(e.failure);
+
 const lifePage = id => page('messages/' + encodeURIComponent(id), null, id, ['argosy', 'message', 'explain', ...last(id)], a => {
-  const m = a.life, events = m.events;
-  // A letter that went back lives on, at another place.
-  const wentBack = group => events.filter(e => e.group === group && ['DEAD_LETTER', 'SENT_BACK'].includes(e.what)).at(-1)?.what === 'SENT_BACK';
-  const groups = m.groups.map(g => (g.state === 'DEAD_LETTER' && wentBack(g.name) ? { ...g, state: 'SENT_BACK' } : g));
+  const m = a.life, events = m.events, groups = m.outcomes;
   const from = Date.parse(events[0]?.at ?? m.bornAt), to = Math.max(...events.map(e => Date.parse(e.at)), from + 1);
   const open = groups.filter(g => ['UNREAD', 'IN_WORK', 'COMES_AGAIN'].includes(g.state)), dead = new Set(groups.filter(g => g.state === 'DEAD_LETTER').map(g => g.name));
   const pairs = [[L('Topic', '主题'), h('a', { href: link('topics', events[0]?.topic || '') }, events[0]?.topic)], m.keys.length > 0 && [L('Keys', '键'), m.keys.join(', ')], m.tag && [L('Tag', '标签'), m.tag], m.messageGroup && [L('Message group', '消息组'), m.messageGroup],
@@ -105,8 +155,8 @@ const lifePage = id => page('messages/' + encodeURIComponent(id), null, id, ['ar
           : groups.length ? none(a, 'All consumer groups are done with it.', '所有消费组都已处理。', 'All consumer groups that you may see are done with it.', '您可以查看的消费组都已处理。') : (outside[events.at(-1)?.what] || noReader)(a),
       more: !m.whole && L('Not all of the log could be looked at: steps may be missing.', '未能查找全部日志，可能缺少部分步骤。'),
     }),
-    part(L('What happened', '经过'), 7, h('ol.steps', {}, events.map(e => h('li', {}, h('time', {}, clock(Date.parse(e.at), true)), h('span', {}, breaks(L(e.text.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, t => clock(Date.parse(t), true)), chinese[e.what]?.(e) || e.text))))))),
+    part(L('What happened', '经过'), 7, h('ol.steps', {}, events.map(e => h('li', {}, h('time', {}, clock(Date.parse(e.at), true)), h('span', {}, breaks(L(said(e).replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, t => clock(Date.parse(t), true)), chinese[e.what]?.(e) || said(e))), newFailure(e, events)))))),
     part(L('The message', '消息内容'), 5, h('pre.message', { dir: 'auto' }, m.lacks ? hidden(m) : m.body ?? L('The body is not text.', '内容不是文本。')), h('dl.pairs', {}, pairs.map(([key, value]) => [h('dt', {}, key), h('dd', {}, value)]))),
-    groups.length > 0 && part(L('What became of it', '后来怎样'), 12, h('ul.lives', {}, groups.map(g => h('li', {}, h('div.who', {}, name(g.name, link('groups', g.name))), h('div.what', {}, (outcomes[g.state] || (() => state('none', g.state)))(g), h('span', {}, g.topic !== events[0]?.topic ? g.topic : '')), attempts(g.name, events, from, to))))),
+    groups.length > 0 && part(L('What became of it', '后来怎样'), 12, h('ul.lives', {}, groups.map(g => h('li', {}, h('div.who', {}, name(g.name, link('groups', g.name))), h('div.what', {}, h('div.became', {}, outcome(g), g.topic !== events[0]?.topic && name(g.topic)), failure(g.failure)), attempts(g.name, events, from, to))))),
   ];
 }, a => empty(L('Messages', '消息'), a.user ? L('This message cannot be shown.', '无法显示这条消息。') : L('No message has this id.', '没有这个 id 的消息。'), a.user ? a.failed : L('It was never stored here, or is deleted.', '它从未写入，或已被删除。'), ['argosy', 'message', 'get', ...last(id)], ['messages', L('Messages', '消息')]));

@@ -227,6 +227,7 @@ const chinese = {
   REFUSED_FILTER: r => [`客户端 ${r.client} 在 ${r.topic} 中收不到消息，过滤条件被拒绝：${r.expression}`, r.next],
   FAILING: r => [`${r.topic} 的一条消息已失败 ${n(r.attempts)} 次：队列 ${r.queueId}，位点 ${n(r.offset)}。`, '在有序主题中，同一消息组的后续消息都在等待它。argosy dlq move 可以把它移开。'],
   ABSENT_FILTER: r => [`${r.topic} 有 ${n(r.messages)} 条消息在等待目前没有消费者使用的过滤条件：${r.expression}`, '请启动对应的消费者，或删除该过滤条件：argosy group drop-filter'],
+  FAILURE: r => [`${r.topic} 有${r.more ? '至少' : ''} ${n(r.messages)} 条消息失败：${r.failure}`, '请排除原因：最后一次投递失败后，消息会成为死信。'],
   STAYS: r => [`已落后，且差距不变：每秒处理与到达均为 ${rate(r.taking)} 条。`, '请增加消费者，直到追平。'],
   KEEPS: () => ['一切正常，跟得上。', ''], SHRINKS: r => [`现在没有：每秒处理 ${rate(r.taking)} 条，每秒到达 ${rate(r.arriving)} 条。`, ''], 
   LATE: (r, group) => (r.taking === null ? ['已落后，消费速度尚不清楚。', ''] : [`已落后，在测量的 ${n(r.seconds)} 秒内没有确认任何消息。`, `消费者可能每条消息都要处理很久：${line(['argosy', 'group', 'explain', '--for', '1m', ...last(group)])} 会给出更多信息。`]),
@@ -296,19 +297,30 @@ const groupPage = (thing, query) => page('groups/' + encodeURIComponent(thing), 
 /** chosen: '*' for all, or the place of one reason in the list */
 const sendBack = (group, letters, chosen, where) => {
   const quoted = text => `'${text.replaceAll("'", "''")}'`;
+  const condition = l => `DLQ_ORIGIN_TOPIC = ${quoted(l.topic)} AND DLQ_REASON = ${quoted(l.reason)} AND DLQ_FAILURE_KIND ${l.failureKind ? `= ${quoted(l.failureKind)}` : 'IS NULL'}`;
+  const cause = l => (l.failure ? plain(l.failure) : why(l.reason));
   return {
     where,
     title: say('Send dead letters of {g} back', '送回 {g} 的死信', { g: group }), text: L('All consumer groups of the topic get them again, not only this one. Is the cause mended? If not, they come here again.', '该主题的所有消费组都会再次收到它们，不仅是这个组。原因排除了吗？否则它们还会回到这里。'),
-    fields: [{ key: 'which', label: L('Which', '哪些'), value: chosen, options: [['*', L('all', '全部')], ...letters.map((l, i) => [String(i), L(`${n(l.letters)} from ${l.topic}, ${why(l.reason)}`, `${l.topic} 的 ${n(l.letters)} 条，${why(l.reason)}`)])] },
+    fields: [{ key: 'which', label: L('Which', '哪些'), value: chosen, options: [['*', L('all', '全部')], ...letters.map((l, i) => [String(i), L(`${n(l.letters)} from ${l.topic}, ${cause(l)}`, `${l.topic} 的 ${n(l.letters)} 条，${cause(l)}`)])] },
       { key: 'rate', label: L('How fast', '速度'), options: [['100', L('100 a second', '每秒 100 条')], ['1000', L('1,000 a second', '每秒 1,000 条')], ['', L('at once', '不限')]] }],
     dry: true,
-    command: v => ['argosy', 'dlq', 'redrive', ...(v.which === '*' ? [] : ['--where', `DLQ_ORIGIN_TOPIC = ${quoted(letters[v.which].topic)} AND DLQ_REASON = ${quoted(letters[v.which].reason)}`]), ...(v.rate ? ['--rate', v.rate] : []), ...last(group)],
+    command: v => ['argosy', 'dlq', 'redrive', ...(v.which === '*' ? [] : ['--where', condition(letters[v.which])]), ...(v.rate ? ['--rate', v.rate] : []), ...last(group)],
     undo: L('Each goes back once, also if this is broken off and begun again.', '每条只送回一次，中断后可以重新开始。'), verb: L('Send them back', '送回'), done: L('They are back in their topics.', '已送回原主题。'),
   };
 };
 
 const reasons = { 'refused by its consumer': '被消费者拒绝', 'given up by its consumer': '被消费者放弃', 'not acknowledged in time': '超时未确认', 'moved by an operator': '由管理员移出', expired: '已过期' };
 export const why = text => L(text, reasons[text] || text);
+
+/** Without the package of the exception that it begins with. */
+const plain = text => text.replace(/^(?:[a-z]\w*\.)+(?=[A-Z])/, '');
+
+/** What a consumer said of its failure, if it said anything. */
+export const failure = text => text && h('code.failure', { dir: 'auto', title: text }, plain(text));
+
+/** Each letter may have a text of its own. */
+const REASONS_SHOWN = 12;
 
 routes.dead = (thing, query) => (thing ? deadPage(thing) : page('dead', query, L('Dead letters', '死信'), ['argosy', 'dlq', 'list'], a => {
   const list = listing('dead', query, a, L('Part of a name', '名称包含'));
@@ -320,27 +332,40 @@ routes.dead = (thing, query) => (thing ? deadPage(thing) : page('dead', query, L
 }));
 
 const deadPage = thing => page('dead/' + encodeURIComponent(thing), null, thing, ['argosy', 'dlq', 'reasons', ...last(thing)], a => {
-  const newest = a.newest?.items || [], letters = a.letters.reasons, all = a.letters.letters, waiting = a.figures ? a.figures.deadLetters : all, back = a.figures?.brokerGroups, most = Math.max(...letters.map(l => l.letters), 1);
+  const newest = a.newest?.items || [], letters = a.letters.reasons.slice(0, REASONS_SHOWN), rarer = a.letters.reasons.length - letters.length, all = a.letters.letters, waiting = a.figures ? a.figures.deadLetters : all, back = a.figures?.brokerGroups, most = Math.max(...letters.map(l => l.letters), 1);
   return [
     head({ up: ['dead', L('Dead letters', '死信')], title: thing, says: ['argosy', 'dlq', 'reasons', ...last(thing)], 
       sentence: waiting ? say('{n} {l}.', '有 {n} 条死信等待处理。', { n: b(n(waiting)), l: one(waiting, 'letter waits', 'letters wait') }) : waiting === null ? L('How many letters wait is not known.', '等待处理的死信数量未知。') : all ? L('All letters have gone back.', '所有死信都已送回。') : L('This group has no dead letters.', '该组没有死信。'),
       acts: all > 0 && waiting !== 0 && actButton(L('Send them back …', '送回……'), () => sendBack(thing, letters, '*', back), true) }),
     all > 0 && part(L('Why they are here', '为什么在这里'), 12, 
       h('p.small', {}, a.letters.lookedAt < all ? L(`By the newest ${n(a.letters.lookedAt)} of ${n(all)}, those that have gone back as well.`, `根据 ${n(all)} 条中最新的 ${n(a.letters.lookedAt)} 条，包括已送回的。`) : waiting !== all && L(`Of all ${n(all)}, those that have gone back as well.`, `共 ${n(all)} 条，包括已送回的。`)), table([{ en: 'Reason', zh: '原因', wide: true }, { en: 'From', zh: '来源' }, { en: 'Letters', zh: '死信数', num: true }, { en: 'Share', zh: '占比' }, { en: 'First', zh: '最早', num: true, less: true }, { en: 'Last', zh: '最近', num: true, less: true }, { en: '', zh: '', acts: true }],
-      letters.map((l, i) => [why(l.reason), h('a', { href: link('topics', l.topic) }, l.topic), n(l.letters), bar(l.letters / most, n(l.letters)), clock(Date.parse(l.first)), clock(Date.parse(l.last)), waiting !== 0 && actButton(L('Send back …', '送回……'), () => sendBack(thing, letters, String(i), back))]), L('Reasons', '原因'))),
+      letters.map((l, i) => [[why(l.reason), failure(l.failure)], h('a', { href: link('topics', l.topic) }, l.topic), n(l.letters), bar(l.letters / most, n(l.letters)), clock(Date.parse(l.first)), clock(Date.parse(l.last)), waiting !== 0 && actButton(L('Send back …', '送回……'), () => sendBack(thing, letters, String(i), back))]), L('Reasons', '原因')),
+      rarer > 0 && h('p.small', {}, L(`The command above also lists the rarer reasons: ${n(rarer)}.`, `上面的命令还会列出较少见的原因：${n(rarer)} 种。`))),
     newest.length > 0 && part(L('Newest letters', '最新死信'), 12, table([{ en: 'Key', zh: '键', wide: true }, { en: 'When', zh: '时间', num: true }, { en: 'Body', zh: '内容', long: true }], newest.map(m => [name(m.keys?.[0] || m.messageId, link('messages', m.messageId)), clock(Date.parse(m.storedAt), true), h('code.body', { dir: 'auto' }, m.body === undefined ? L('not text', '非文本') : m.body.slice(0, 300))]), L('Newest letters', '最新死信'))),
   ];
 });
 
 // ---------------------------------------------------------------- delayed messages
 
+const keyOf = m => m.keys?.[0] || m.messageId;
+
+const keyLink = m => name(keyOf(m), link('messages', m.messageId));
+
+/** For a dialog that decides on a message: lists do not have its body, so that is asked for now. */
+function bodyOf(m) {
+  const shown = h('code.message.excerpt', { dir: 'auto' }, '…'), unknown = L('The body cannot be shown now.', '暂时无法显示消息内容。');
+  ask('messages/' + encodeURIComponent(m.messageId)).then(({ life }) => (!life ? unknown : life.lacks ? L(`not shown: you may not ${life.lacks}`, `未显示：缺少权限 ${life.lacks}`) : life.body?.slice(0, 2000) ?? L('The body is not text.', '内容不是文本。')), () => unknown)
+    .then(text => { shown.textContent = text; });
+  return shown;
+}
+
 routes.timers = () => page('timers', null, L('Delayed', '延时消息'), ['argosy', 'timer', 'histogram', '--per', '1h', '--count', '24'], a => {
   const counts = (a.hours.counts || []).map(c => ({ from: Date.parse(c.from), messages: c.messages })), next = a.next.items || [];
   return [
     head({ title: L('Delayed messages', '延时消息'), sentence: a.hours.all ? say('{n} {m} for {t} time.', '有 {n} 条消息等待投递。', { n: b(big(a.hours.all)), m: one(a.hours.all, 'message waits', 'messages wait'), t: one(a.hours.all, 'its', 'their') }) : next.length > 0 ? L('These messages wait for their time.', '以下消息等待投递。') : none(a, 'No message waits for its time.', '没有延时消息。', 'No message that you may see waits for its time.', '没有您可以查看的延时消息。'), says: a.hours.all ? ['argosy', 'timer', 'histogram', '--per', '1h', '--count', '24'] : ['argosy', 'produce', 'reminders', '-m', 'call back', '--after', '2h'] }),
     a.hours.all > 0 && part(L('Due in each hour', '每小时到期数'), 12, histogram(counts, L('Messages due in each of the next 24 hours', '未来 24 小时每小时到期的消息')), a.hours.later > 0 && h('p.small', {}, L(`${n(a.hours.later)} come later.`, `更晚的还有 ${n(a.hours.later)} 条。`))),
-    next.length > 0 && part(L('Due next', '即将到期'), 12, table([{ en: 'Message', zh: '消息', wide: true }, { en: 'Due', zh: '到期', num: true }, { en: 'In', zh: '还有', num: true }, { en: 'Topic', zh: '主题' }, { en: '', zh: '', acts: true }], next.map(t => [name((t.keys && t.keys[0]) || t.messageId), clock(Date.parse(t.due), true), span(Math.max(0, Date.parse(t.due) - now) / 1000), h('a', { href: link('topics', t.topic) }, t.topic),
-      actButton(L('Recall …', '撤回……'), () => ({ title: say('Recall the message {k}', '撤回消息 {k}', { k: (t.keys && t.keys[0]) || t.messageId }), text: L('No consumer gets it. If it was delivered meanwhile, the answer says so.', '消费者不会收到它。如果已经投递，结果会说明。'), command: () => ['argosy', 'timer', 'recall', ...last(t.recallHandle)], where: [t.brokerGroup], verb: L('Recall it', '撤回'), done: L('Recalled.', '已撤回。') }))]), L('Due next', '即将到期'))),
+    next.length > 0 && part(L('Due next', '即将到期'), 12, table([{ en: 'Message', zh: '消息', wide: true }, { en: 'Due', zh: '到期', num: true }, { en: 'In', zh: '还有', num: true }, { en: 'Topic', zh: '主题' }, { en: '', zh: '', acts: true }], next.map(t => [keyLink(t), clock(Date.parse(t.due), true), span(Math.max(0, Date.parse(t.due) - now) / 1000), h('a', { href: link('topics', t.topic) }, t.topic),
+      actButton(L('Recall …', '撤回……'), () => ({ title: say('Recall the message {k}', '撤回消息 {k}', { k: keyOf(t) }), text: [L('No consumer gets it. If it was delivered meanwhile, the answer says so.', '消费者不会收到它。如果已经投递，结果会说明。'), bodyOf(t)], command: () => ['argosy', 'timer', 'recall', ...last(t.recallHandle)], where: [t.brokerGroup], verb: L('Recall it', '撤回'), done: L('Recalled.', '已撤回。') }))]), L('Due next', '即将到期'))),
   ];
 });
 
@@ -351,16 +376,16 @@ routes.transactions = () => page('transactions', null, L('Transactions', '事务
   // The list ends there; what follows is not counted.
   const count = value => b(list.length >= a.most ? L(`${n(value)} or more`, `至少 ${n(value)}`) : n(value));
   const end = (t, commit) => () => ({
-    title: commit ? say('Commit {k}', '提交 {k}', { k: t.messageId }) : say('Roll {k} back', '回滚 {k}', { k: t.messageId }),
-    text: commit ? L('Its message is delivered. Look into the application first: did it finish its work?', '消息将被投递。请先在应用中确认：业务是否已经完成？') : L('Its message is never delivered. Look into the application first: did it undo its work?', '消息永远不会投递。请先在应用中确认：业务是否已经撤销？'),
+    title: commit ? say('Commit {k} of {t}', '提交 {t} 的 {k}', { k: keyOf(t), t: t.topic }) : say('Roll {k} of {t} back', '回滚 {t} 的 {k}', { k: keyOf(t), t: t.topic }),
+    text: [commit ? L('Its message is delivered. Look into the application first: did it finish its work?', '消息将被投递。请先在应用中确认：业务是否已经完成？') : L('Its message is never delivered. Look into the application first: did it undo its work?', '消息永远不会投递。请先在应用中确认：业务是否已经撤销？'), bodyOf(t)],
     command: () => ['argosy', 'txn', commit ? 'commit' : 'rollback', ...last(t.transactionId)], where: [t.brokerGroup], undo: L('This cannot be taken back.', '此操作无法撤销。'), verb: commit ? L('Commit it', '提交') : L('Roll it back', '回滚'), done: commit ? L('Committed.', '已提交。') : L('Rolled back.', '已回滚。'),
   });
   return [
     head({ title: L('Transactions', '事务'), says: ['argosy', 'txn', 'list'],
       sentence: parked ? say('{n} {t} for your decision.', '有 {n} 个事务等待你来决定。', { n: count(parked), t: one(parked, 'transaction waits', 'transactions wait') }) : list.length ? say('{n} {t} open, and {end} without you.', '有 {n} 个事务进行中，会自行结束。', { n: count(list.length), t: one(list.length, 'transaction is', 'transactions are'), end: one(list.length, 'ends', 'end') }) : none(a, 'No transaction is open.', '没有进行中的事务。', 'No transaction that you may see is open.', '没有您可以查看的进行中事务。'),
       more: parked > 0 && L('Their producers were asked as often as they may be, and did not know.', '已多次询问生产者，都没有答案。') }),
-    list.length > 0 && h('div.w12', {}, table([{ en: 'Message', zh: '消息', wide: true }, { en: 'State', zh: '状态' }, { en: 'Topic', zh: '主题', less: true }, { en: 'Age', zh: '已有', num: true }, { en: 'Asked', zh: '已询问', num: true, less: true }, { en: '', zh: '', acts: true }],
-      list.map(t => [name(t.messageId), t.state === 'parked' ? state('late', L('waits for you', '等待处理')) : state('well', L('open', '进行中')), h('a', { href: link('topics', t.topic) }, t.topic), span(t.ageMillis / 1000), n(t.checks),
+    list.length > 0 && h('div.w12', {}, table([{ en: 'Message', zh: '消息', wide: true }, { en: 'State', zh: '状态' }, { en: 'Topic', zh: '主题' }, { en: 'Age', zh: '已有', num: true }, { en: 'Asked', zh: '已询问', num: true, less: true }, { en: '', zh: '', acts: true }],
+      list.map(t => [keyLink(t), t.state === 'parked' ? state('late', L('waits for you', '等待处理')) : state('well', L('open', '进行中')), h('a', { href: link('topics', t.topic) }, t.topic), span(t.ageMillis / 1000), n(t.checks),
         t.state === 'parked' && h('span.pair', {}, actButton(L('Commit …', '提交……'), end(t, true)), actButton(L('Roll back …', '回滚……'), end(t, false)))]), L('Transactions', '事务'))),
   ];
 });
