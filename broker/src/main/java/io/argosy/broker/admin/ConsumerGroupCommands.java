@@ -255,6 +255,7 @@ final class ConsumerGroupCommands {
         return Stream.concat(
                         group.clientIds().stream().map(ClientKey::clientId),
                         parts.leading().clients().clientsOf(group.name()).stream())
+                .filter(id -> !id.isEmpty()) // No client has a message that waits for its next attempt.
                 .distinct()
                 .sorted()
                 .toList();

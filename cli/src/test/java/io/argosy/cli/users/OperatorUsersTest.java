@@ -171,6 +171,10 @@ final class OperatorUsersTest {
             }
         }
 
+        assertThat(done("root", "group", "describe", "lenders", "-o", "json")
+                        .json()
+                        .get("clients"))
+                .noneMatch(client -> client.asText().isEmpty());
         for (List<String> rights :
                 List.of(List.of("topic:loans"), List.of("group:lenders"), List.of("topic:loans", "group:lenders"))) {
             String user = "reads-" + String.join("-", rights).replace(':', '-');
