@@ -8,10 +8,12 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 
 /**
- * Connections of one port whose caller has not shown yet that it belongs to the cluster. There are few, and little is taken from each.
- * The one that has waited for longest gives way to a new one: members need milliseconds, so strangers keep no member out. Any thread.
+ * Connections of one port whose caller has not shown yet that it belongs to the cluster. There are few, none stays for long, and
+ * little is taken from each. The one that has waited for longest gives way to a new one: members need milliseconds, so strangers keep no member out. Any thread.
  */
 final class Strangers {
 
@@ -19,6 +21,9 @@ final class Strangers {
 
     /** A handshake takes a third of it, with a long chain of certificates. */
     static final int BYTES_MAX = 16 << 10;
+
+    /** For the handshake, and for the proof of a caller whose certificate does not show that it belongs here. */
+    static final long SECONDS_MAX = 20;
 
     /** In order of arrival; guarded by itself. */
     private final Set<Caller> unknown = new LinkedHashSet<>();
@@ -51,12 +56,20 @@ final class Strangers {
 
         private volatile Optional<ChannelHandlerContext> connection = Optional.empty();
         private long bytes;
+        private Optional<Future<?>> timeUp = Optional.empty();
 
         @Override
         public void handlerAdded(ChannelHandlerContext context) {
             connection = Optional.of(context);
             var unused = context.channel().closeFuture().addListener(over -> remove(this));
+            timeUp = Optional.of(context.executor().schedule(this::end, SECONDS_MAX, TimeUnit.SECONDS));
             add(this);
+        }
+
+        /** It is known, or gone. */
+        @Override
+        public void handlerRemoved(ChannelHandlerContext context) {
+            timeUp.ifPresent(timer -> timer.cancel(false));
         }
 
         @Override
