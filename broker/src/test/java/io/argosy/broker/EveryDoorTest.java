@@ -58,13 +58,17 @@ import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.SettingsStamp;
 import io.argosy.proto.v1.SettingsTable;
 import io.argosy.proto.v1.User;
+import io.argosy.proto.v2.Address;
 import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Endpoints;
 import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.HeartbeatRequest;
+import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.NotifyClientTerminationRequest;
 import io.argosy.proto.v2.QueryAssignmentRequest;
 import io.argosy.proto.v2.QueryRouteRequest;
+import io.argosy.proto.v2.QueryRouteResponse;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.Settings;
 import io.argosy.proto.v2.Status;
@@ -84,6 +88,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServiceDescriptor;
+import io.grpc.stub.MetadataUtils;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -545,6 +550,31 @@ class EveryDoorTest {
         }
         assertThat(wrong).isEmpty();
         assertThat(seen).containsAll(rows.keySet());
+        for (Who who : List.of(Who.STRANGER, Who.WITHOUT_RIGHTS)) {
+            expectRouteBackForPython(brokers.get(1), who);
+            expectRouteBackForPython(channel(cluster.namesrv().clientAddress()), who);
+        }
+    }
+
+    /** Its application would hear only that there is no route. This one tells nothing of the topic, and the call there says why. */
+    private static void expectRouteBackForPython(ManagedChannel server, Who who) {
+        Metadata headers = headers(who);
+        headers.put(key("x-mq-language"), "PYTHON");
+        Endpoints asked = Endpoints.newBuilder()
+                .addAddresses(Address.newBuilder().setHost("asked").setPort(1))
+                .build();
+
+        QueryRouteResponse route = MessagingServiceGrpc.newBlockingStub(server)
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+                .queryRoute(QueryRouteRequest.newBuilder()
+                        .setTopic(TOPIC)
+                        .setEndpoints(asked)
+                        .build());
+
+        assertThat(route.getStatus().getCode()).isEqualTo(Code.OK);
+        assertThat(route.getMessageQueuesList())
+                .extracting(queue -> queue.getBroker().getEndpoints())
+                .containsExactly(asked);
     }
 
     /** Also of a replica that does not lead, and in every mode of access control. */

@@ -162,6 +162,12 @@ final class ClientPlaneServerTest {
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(client.in("PYTHON")
+                        .sendMessage(ToyClient.send("m2"))
+                        .getStatus()
+                        .getCode())
+                .as("it repeats no send after TOO_MANY_REQUESTS")
+                .isEqualTo(Code.HA_NOT_AVAILABLE);
         assertThat(client.blocking()
                         .ackMessage(AckMessageRequest.getDefaultInstance())
                         .getStatus()

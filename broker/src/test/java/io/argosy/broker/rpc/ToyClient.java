@@ -50,6 +50,13 @@ final class ToyClient {
                 .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
+    /** On the same connection, as an official client in that language. */
+    MessagingServiceGrpc.MessagingServiceBlockingStub in(String language) {
+        Metadata told = new Metadata();
+        told.put(Metadata.Key.of("x-mq-language", Metadata.ASCII_STRING_MARSHALLER), language);
+        return blocking().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(told));
+    }
+
     private Metadata headers() {
         return headers(clientId);
     }
