@@ -1,0 +1,81 @@
+package io.argosy.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Assumptions;
+
+/** The unmodified Python client: pip installs it, unless {@code -Dargosy.python} names an interpreter that has it. */
+final class PythonClient {
+
+    private static final String CLIENT = "rocketmq-python-client==5.0.4";
+
+    private final Path folder;
+    private final String python;
+
+    private PythonClient(Path folder, String python) {
+        this.folder = folder;
+        this.python = python;
+    }
+
+    /** Skips the test, visibly, where it cannot be installed. */
+    static PythonClient install() throws IOException, InterruptedException {
+        Path folder = Files.createDirectories(Path.of(TestCluster.required("argosy.work"), "python-client"));
+        String given = System.getProperty("argosy.python", "");
+        if (!given.isEmpty()) {
+            return new PythonClient(folder, given);
+        }
+        PythonClient client =
+                new PythonClient(folder, folder.resolve("bin/python").toString());
+        boolean installed = client.ends(60, List.of("python3", "-m", "venv", folder.toString()))
+                && client.ends(
+                        180,
+                        List.of(client.python, "-m", "pip", "install", "--retries", "1", "--timeout", "10", CLIENT));
+        Assumptions.assumeTrue(
+                installed,
+                "SKIPPED: the official Python client cannot be installed here, so it is not tested: " + client.out());
+        return client;
+    }
+
+    /** Runs a script to its end and returns what it printed. */
+    String run(int secondsMax, String script, String... arguments) throws IOException, InterruptedException {
+        Path scripts = Path.of(TestCluster.required("argosy.home"), "chaos-tests/src/test/python");
+        List<String> command =
+                new ArrayList<>(List.of(python, scripts.resolve(script).toString()));
+        command.addAll(List.of(arguments));
+        boolean done = ends(secondsMax, command);
+        String printed = Files.readString(out());
+        assertThat(done).as("%s%n%s", command, printed).isTrue();
+        return printed;
+    }
+
+    private Path out() {
+        return folder.resolve("out.log");
+    }
+
+    /** Whether the command is there and ends well in that time. */
+    private boolean ends(int secondsMax, List<String> command) throws InterruptedException {
+        ProcessBuilder builder = new ProcessBuilder(command)
+                .directory(folder.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(out().toFile());
+        // The client writes its log below the user's home.
+        builder.environment().put("HOME", folder.toString());
+        Process process;
+        try {
+            process = builder.start();
+        } catch (IOException notInstalled) {
+            return false;
+        }
+        if (!process.waitFor(secondsMax, TimeUnit.SECONDS)) {
+            process.destroyForcibly().waitFor();
+            return false;
+        }
+        return process.exitValue() == 0;
+    }
+}
