@@ -43,6 +43,8 @@ record Aim(
         for (String where : List.of("leader", "follower")) {
             aims.add(atLeast("official-1k-" + where, "argosy-official-" + where, "rocketmq-official", 3));
         }
+        aims.add(atLeast("classic-1k", "argosy-classic", "rocketmq", 1));
+        aims.add(atLeast("classic-1k-batch", "argosy-classic-batch", "rocketmq-batch", 1));
         for (String figure : List.of("p50Micros", "p99Micros")) {
             aims.add(atMost("sync-1k", "argosy", "kafka-fsync", figure, 0.6));
             aims.add(atMost("sync-1k", "argosy", "kafka", figure, 1.3));

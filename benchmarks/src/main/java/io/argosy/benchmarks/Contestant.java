@@ -34,6 +34,9 @@ record Contestant(
     private static final List<String> KAFKA_AT_ONCE = options("lingerMillis=0");
     private static final List<String> OFFICIAL = List.of("--driver", "official", "--in-flight", "1024");
     private static final List<String> ROCKETMQ_AT_ONCE = options("mode=async");
+    private static final List<String> ROCKETMQ_SINGLE = remoting("mode=async", "4096");
+    /** 64 messages in a send, 16384 in flight: more of either gave nothing, less cost a lot. */
+    private static final List<String> ROCKETMQ_BATCHED = remoting("mode=batch", "16384");
 
     static final List<Contestant> ALL = List.of(
             new Contestant("machine", "machine", "none", "-", List.of(), List.of(), List.of()),
@@ -64,6 +67,8 @@ record Contestant(
             official("argosy-official", "argosy", "fsync", MAJORITY_FSYNC, List.of()),
             official("argosy-official-leader", "argosy", "fsync", MAJORITY_FSYNC, options("connect=leader")),
             official("argosy-official-follower", "argosy", "fsync", MAJORITY_FSYNC, options("connect=follower")),
+            classic("argosy-classic", ROCKETMQ_SINGLE),
+            classic("argosy-classic-batch", ROCKETMQ_BATCHED),
             new Contestant("kafka", "kafka", "default", ALL_MEMORY, KAFKA_BATCHED, KAFKA_AT_ONCE, List.of()),
             // Its client's default since 4.0: fewer requests, and a better tail than with none where messages come by
             // themselves.
@@ -76,10 +81,9 @@ record Contestant(
                     options("lingerMillis=5"),
                     List.of()),
             new Contestant("kafka-fsync", "kafka", "fsync", ALL_FSYNC, KAFKA_BATCHED, KAFKA_AT_ONCE, List.of()),
-            // 64 messages in a send, 16384 in flight: more of either gave nothing, less cost a lot.
-            rocketmq("rocketmq-batch", "mode=batch", "16384"),
-            rocketmq("rocketmq-autobatch", "mode=autobatch", "16384"),
-            rocketmq("rocketmq", "mode=async", "4096"),
+            rocketmq("rocketmq-batch", ROCKETMQ_BATCHED),
+            rocketmq("rocketmq-autobatch", remoting("mode=autobatch", "16384")),
+            rocketmq("rocketmq", ROCKETMQ_SINGLE),
             official("rocketmq-official", "rocketmq", "proxy", MAJORITY_MEMORY, List.of()));
 
     private static Contestant official(
@@ -89,15 +93,25 @@ record Contestant(
         return new Contestant(name, system, variant, durability, throughput, atOnce, atOnce);
     }
 
-    private static Contestant rocketmq(String name, String mode, String inFlight) {
+    private static Contestant rocketmq(String name, List<String> throughput) {
+        return new Contestant(name, "rocketmq", "dledger", MAJORITY_MEMORY, throughput, ROCKETMQ_AT_ONCE, List.of());
+    }
+
+    /** Argosy with RocketMQ's classic client. */
+    private static Contestant classic(String name, List<String> throughput) {
+        List<String> driver = List.of("--driver", "rocketmq");
         return new Contestant(
                 name,
-                "rocketmq",
-                "dledger",
-                MAJORITY_MEMORY,
-                plus(options(mode), List.of("--in-flight", inFlight, "--threads", "2")),
-                ROCKETMQ_AT_ONCE,
-                List.of());
+                "argosy",
+                "fsync",
+                MAJORITY_FSYNC,
+                plus(driver, throughput),
+                plus(driver, ROCKETMQ_AT_ONCE),
+                driver);
+    }
+
+    private static List<String> remoting(String mode, String inFlight) {
+        return plus(options(mode), List.of("--in-flight", inFlight, "--threads", "2"));
     }
 
     static Contestant named(String name) {

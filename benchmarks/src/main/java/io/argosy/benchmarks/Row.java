@@ -66,6 +66,8 @@ record Row(
         }
         rows.add(official("leader"));
         rows.add(official("follower"));
+        rows.add(classic("classic-1k", "single messages", "argosy-classic", "rocketmq"));
+        rows.add(classic("classic-1k-batch", "64 messages a send", "argosy-classic-batch", "rocketmq-batch"));
         rows.add(new Row(
                 "sync-1k",
                 "one in flight, 1 KiB",
@@ -210,6 +212,17 @@ record Row(
                         + (where.equals("leader") ? "the leader" : "a follower"),
                 Cluster.SHARED,
                 List.of("argosy-official-" + where, "rocketmq-official"),
+                THROUGHPUT,
+                20,
+                contestant -> plus(List.of("produce", "--queues", "8", "--slice", "4"), contestant.throughput()));
+    }
+
+    private static Row classic(String id, String sent, String ours, String theirs) {
+        return new Row(
+                id,
+                "classic Java client, async, " + sent + ", 1 KiB",
+                Cluster.SHARED,
+                List.of(ours, theirs),
                 THROUGHPUT,
                 20,
                 contestant -> plus(List.of("produce", "--queues", "8", "--slice", "4"), contestant.throughput()));
