@@ -163,7 +163,7 @@ public final class IncomingSnapshot implements Closeable {
     static int crcOf(Disk.DiskFile file) throws IOException {
         Checksums checksums = new Checksums();
         checksums.reset();
-        ByteBuffer buffer = ByteBuffer.allocate(CHECK_BYTES);
+        ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(CHECK_BYTES, file.sizeBytes() + 1));
         for (long at = 0; ; ) {
             int count = file.readFully(buffer.clear(), at);
             if (count == 0) {
