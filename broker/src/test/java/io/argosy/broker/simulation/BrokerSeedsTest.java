@@ -9,14 +9,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Seeds with the broker's state machine: replicas and their lives after crashes end in equal state. */
+/** Seeds with the broker's state machine, others with each commit: replicas and their lives after crashes end in equal state. */
 @ExtendWith(SilentReplicas.class)
 class BrokerSeedsTest {
+
+    private static final long FIRST = Long.getLong("argosy.firstSeed", 1);
+    private static final boolean LONG = Boolean.getBoolean("argosy.long");
 
     @Test
     @Tag("R59")
     void replicasOfTheBrokerEndInEqualStateWhateverBreaks() {
-        for (long seed = Long.getLong("sim.firstSeed", 1); seed <= Long.getLong("sim.seeds", 30); seed++) {
+        for (long seed = FIRST; seed < FIRST + (LONG ? 30 : 8); seed++) {
             assertThatSeed(seed, BrokerWorkload.inMemory());
         }
     }
@@ -24,7 +27,7 @@ class BrokerSeedsTest {
     /** More of them: {@code scripts/simulate.sh --state rocksdb}. */
     @Test
     void rocksDbHoldsWhatTheMapsHoldWhateverBreaks() {
-        for (long seed = 1; seed <= Math.min(4, Long.getLong("sim.seeds", 4)); seed++) {
+        for (long seed = FIRST; seed < FIRST + (LONG ? 4 : 1); seed++) {
             assertThatSeed(seed, BrokerWorkload.onRocksDb());
         }
     }

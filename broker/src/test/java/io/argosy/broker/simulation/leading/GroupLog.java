@@ -76,10 +76,13 @@ final class GroupLog {
     }
 
     boolean reachesMajority(Machine machine) {
-        long reached = machines.stream()
-                .filter(other -> other == machine
-                        || (other.isUp() && !other.isPaused() && !other.isIsolated() && !machine.isIsolated()))
-                .count();
+        int reached = 0;
+        for (Machine other : machines) {
+            if (other == machine
+                    || (other.isUp() && !other.isPaused() && !other.isIsolated() && !machine.isIsolated())) {
+                reached++;
+            }
+        }
         return reached > machines.size() / 2;
     }
 

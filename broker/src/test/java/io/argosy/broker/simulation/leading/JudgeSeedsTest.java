@@ -12,8 +12,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SilentReplicas.class)
 class JudgeSeedsTest {
 
-    /** More of them: {@code scripts/simulate.sh --judge --minutes 10 --jobs 2}. */
-    private static final int SEEDS = 200;
+    /** Others with each commit. More of them: {@code scripts/simulate.sh --judge --minutes 10 --jobs 2}. */
+    private static final int SEEDS = Boolean.getBoolean("argosy.long") ? 200 : 50;
 
     /**
      * Each broke a promise once: a corrected clock ended leases early; a topic was altered before the end of a consumer was noticed; a leader that
@@ -23,8 +23,9 @@ class JudgeSeedsTest {
 
     @Test
     void noSeedBreaksAPromise() {
+        long first = Long.getLong("argosy.firstSeed", 1);
         Optional<Trial> broken = LongStream.concat(
-                        LongStream.of(MENDED), LongStream.rangeClosed(1, Long.getLong("sim.judged", SEEDS)))
+                        LongStream.of(MENDED), LongStream.range(first, first + Long.getLong("sim.judged", SEEDS)))
                 .parallel()
                 .mapToObj(seed -> Trial.of(Script.of(seed)))
                 .filter(trial -> trial.broken().isPresent())

@@ -21,6 +21,7 @@ final class Places {
     private final Map<String, Long> ends = new TreeMap<>();
     private final Map<String, Long> begins = new TreeMap<>();
     private long fullMillis = Long.MIN_VALUE / 2;
+    private long lookedAtIndex;
 
     Places(World world) {
         this.world = world;
@@ -66,6 +67,10 @@ final class Places {
             if (life.log().share() >= TRIM_SHARE) {
                 fullMillis = world.time().millis();
             }
+            if (life.log().appliedIndex() == lookedAtIndex) {
+                return;
+            }
+            lookedAtIndex = life.log().appliedIndex();
             long keptSinceMillis = world.time().millis() - fullMillis < TRIM_MILLIS
                     ? Long.MAX_VALUE
                     : world.time().millis() - world.plan().retention().toMillis();

@@ -21,11 +21,18 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /** The log as one process of a replica sees it, from its start to its death: what production code knows as the node. */
 final class ReplicaLog implements RaftNode {
 
     private static final UUID GROUP = new UUID(1, 1);
+    private static final Membership MEMBERS = new Membership(
+            GROUP,
+            IntStream.rangeClosed(1, World.REPLICAS)
+                    .mapToObj(ReplicaId::new)
+                    .map(id -> new Member(id, storeOf(id)))
+                    .toList());
     private static final int RUN_ENTRIES_MAX = 32;
     private static final int CACHED_ENTRIES = 64;
     /** Entries are trimmed by whole files. */
@@ -277,11 +284,7 @@ final class ReplicaLog implements RaftNode {
                 machine().id(),
                 storeOf(machine().id()),
                 Optional.of(GROUP),
-                Optional.of(new Membership(
-                        GROUP,
-                        group.machines().stream()
-                                .map(each -> new Member(each.id(), storeOf(each.id())))
-                                .toList())),
+                Optional.of(MEMBERS),
                 false,
                 role,
                 term,

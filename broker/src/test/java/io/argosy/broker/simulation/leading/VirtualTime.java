@@ -1,6 +1,5 @@
 package io.argosy.broker.simulation.leading;
 
-import java.util.Comparator;
 import java.util.PriorityQueue;
 
 /** Events in the order of their time; at the same moment in the order in which they were scheduled. */
@@ -9,10 +8,14 @@ final class VirtualTime {
     static final long MILLI = 1_000_000;
     static final long SECOND = 1_000 * MILLI;
 
-    private record Event(long atNanos, long order, Runnable action) {}
+    private record Event(long atNanos, long order, Runnable action) implements Comparable<Event> {
+        @Override
+        public int compareTo(Event other) {
+            return atNanos != other.atNanos ? Long.compare(atNanos, other.atNanos) : Long.compare(order, other.order);
+        }
+    }
 
-    private final PriorityQueue<Event> events =
-            new PriorityQueue<>(Comparator.comparingLong(Event::atNanos).thenComparingLong(Event::order));
+    private final PriorityQueue<Event> events = new PriorityQueue<>();
     private long nowNanos;
     private long scheduled;
     private long executed;

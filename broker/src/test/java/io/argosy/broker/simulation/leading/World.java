@@ -46,7 +46,8 @@ final class World {
 
     static final String KILLS = "-kills";
 
-    private static final int REPLICAS = 3;
+    static final int REPLICAS = 3;
+
     private static final long AGAIN_NANOS = 200 * VirtualTime.MILLI;
 
     /** Between two steps that lie further apart, what runs all the time runs seldom, for the sake of histories that last for days. */
@@ -172,6 +173,9 @@ final class World {
 
     /** What runs again and again rests for so long in between. */
     long rest(long usualNanos) {
+        if (script.lengthMillis() * VirtualTime.MILLI < NIGHT_NANOS) {
+            return usualNanos;
+        }
         Long before = stepsNanos.floor(time.nanos() - NIGHT_NANOS / 2);
         Long next = stepsNanos.higher(time.nanos() - NIGHT_NANOS / 2);
         boolean night = before != null && next != null && next > time.nanos() + NIGHT_NANOS / 2;
