@@ -2,10 +2,9 @@ package io.argosy.broker.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.NavigableSet;
+import java.util.BitSet;
 import java.util.OptionalLong;
 import java.util.Random;
-import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -32,32 +31,26 @@ class OffsetSetTest {
     void agreesWithAnOrdinarySet(int seed) {
         Random random = new Random(seed);
         OffsetSet set = new OffsetSet();
-        NavigableSet<Long> expected = new TreeSet<>();
+        BitSet expected = new BitSet();
         int range = 5 * OffsetSet.CHUNK_OFFSETS;
         for (int step = 0; step < 1000; step++) {
-            long first = random.nextInt(range);
-            long end = first + random.nextInt(random.nextInt(8) == 0 ? range : 100);
+            int first = random.nextInt(range);
+            int end = first + random.nextInt(random.nextInt(8) == 0 ? range : 100);
             if (random.nextInt(40) == 0) {
                 set.removeBelow(first);
-                expected.headSet(first).clear();
+                expected.clear(0, first);
             } else {
                 set.add(first, end);
-                for (long offset = first; offset < end; offset++) {
-                    expected.add(offset);
-                }
+                expected.set(first, end);
             }
-            long from = random.nextInt(range);
-            long to = from + random.nextInt(range);
-            Long next = expected.ceiling(from);
-            assertThat(set.next(from)).isEqualTo(next == null ? OptionalLong.empty() : OptionalLong.of(next));
-            assertThat(set.contains(from)).isEqualTo(expected.contains(from));
-            assertThat(set.count(from, to)).isEqualTo(expected.subSet(from, to).size());
-            assertThat(set.size()).isEqualTo(expected.size());
-            long missing = from;
-            while (expected.contains(missing)) {
-                missing++;
-            }
-            assertThat(set.nextMissing(from)).isEqualTo(missing);
+            int from = random.nextInt(range);
+            int to = from + random.nextInt(range);
+            int next = expected.nextSetBit(from);
+            assertThat(set.next(from)).isEqualTo(next < 0 ? OptionalLong.empty() : OptionalLong.of(next));
+            assertThat(set.contains(from)).isEqualTo(expected.get(from));
+            assertThat(set.count(from, to)).isEqualTo(expected.get(from, to).cardinality());
+            assertThat(set.size()).isEqualTo(expected.cardinality());
+            assertThat(set.nextMissing(from)).isEqualTo(expected.nextClearBit(from));
         }
         OffsetSet copy = new OffsetSet();
         set.chunkNumbers().forEach(number -> set.chunk(number).ifPresent(words -> copy.restoreChunk(number, words)));

@@ -68,7 +68,11 @@ class LongBacklogsTest extends SubscriptionAlone {
 
     private void ack(List<ReceiptHandle> handles) {
         for (ReceiptHandle handle : handles) {
-            assertThat(subscription.held.judge(handle, 0)).isEqualTo(HeldMessages.Verdict.VALID);
+            // Millions of times, so without an object for each assertion.
+            HeldMessages.Verdict verdict = subscription.held.judge(handle, 0);
+            if (verdict != HeldMessages.Verdict.VALID) {
+                throw new AssertionError(handle + " is " + verdict);
+            }
             subscription.held.ack(handle);
         }
     }

@@ -11,10 +11,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Order within message groups whose messages do not fit into what is known of them. */
 class MessageGroupsTest extends SubscriptionAlone {
@@ -33,6 +36,8 @@ class MessageGroupsTest extends SubscriptionAlone {
     private long nonce;
     private long nowMillis = 1;
     private int left = MESSAGES;
+    /** All before it are acknowledged. */
+    private int firstOpen;
 
     private Subscription subscription() {
         return subscription.orElseThrow();
@@ -47,9 +52,18 @@ class MessageGroupsTest extends SubscriptionAlone {
         next.held.expire(nowMillis);
     }
 
+    /** Six in a row have each size of memory with few and with many groups. Which six depends on the commit. */
+    static IntStream seeds() {
+        if (Boolean.getBoolean("argosy.long")) {
+            return IntStream.rangeClosed(1, 20);
+        }
+        int first = 1 + (int) (Long.getLong("argosy.firstSeed", 0) % 15);
+        return IntStream.range(first, first + 6);
+    }
+
     /** Clients that work, are slow, fail and do not get their answers; messages that go elsewhere; leaders that die. */
     @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20})
+    @MethodSource("seeds")
     void nothingOvertakesAndAllIsDelivered(int seed) {
         random = new Random(seed);
         memory = new WorkingMemory(seed % 3 == 0 ? 1 << 20 : seed % 3 == 1 ? 0 : 20_000);
@@ -62,7 +76,9 @@ class MessageGroupsTest extends SubscriptionAlone {
 
         int steps = 0;
         while (left > 0) {
-            assertThat(steps++).as("steps, %s left", left).isLessThan(400_000);
+            if (++steps > 400_000) {
+                throw new AssertionError(left + " messages are left after " + steps + " steps");
+            }
             int dice = random.nextInt(1000);
             if (dice < 450) {
                 take();
@@ -137,11 +153,12 @@ class MessageGroupsTest extends SubscriptionAlone {
                         ReceiptHandle.of(slice.queue().ref, subscription().held.groupHash(), offset, slice.lease()));
             }
         }
+        Set<Long> offsets = answer.stream().map(ReceiptHandle::offset).collect(Collectors.toSet());
         answer.forEach(handle -> {
             assertThat(acked[(int) handle.offset()]).isFalse();
-            assertThat(hands).doesNotContainKey(handle.offset());
+            assertThat(hands.containsKey(handle.offset())).isFalse();
             if (hashes[(int) handle.offset()] != 0) {
-                expectThatItsTurnHasCome(handle.offset(), answer);
+                expectThatItsTurnHasCome(handle.offset(), offsets);
             }
         });
         if (random.nextInt(10) == 0) {
@@ -152,15 +169,19 @@ class MessageGroupsTest extends SubscriptionAlone {
         return answer.size();
     }
 
-    private void expectThatItsTurnHasCome(long offset, List<ReceiptHandle> answer) {
+    private void expectThatItsTurnHasCome(long offset, Set<Long> answer) {
         int hash = hashes[(int) offset];
-        assertThat(hands.keySet().stream().filter(held -> hashes[held.intValue()] == hash))
-                .as("held of the group of %s", offset)
-                .isEmpty();
-        for (int before = 0; before < offset; before++) {
-            if (hashes[before] == hash && !acked[before]) {
-                long earlier = before;
-                assertThat(answer).as("%s before %s", before, offset).anyMatch(handle -> handle.offset() == earlier);
+        for (long held : hands.keySet()) {
+            if (hashes[(int) held] == hash) {
+                throw new AssertionError(offset + " came while " + held + " is held");
+            }
+        }
+        while (acked[firstOpen]) {
+            firstOpen++;
+        }
+        for (int before = firstOpen; before < offset; before++) {
+            if (hashes[before] == hash && !acked[before] && !answer.contains((long) before)) {
+                throw new AssertionError(offset + " came before " + before);
             }
         }
     }

@@ -46,7 +46,9 @@ class ColdReadsTest {
 
             int there = Math.min(bytes, content.length - from);
             assertThat(reads.readFully(target, from)).isEqualTo(there);
-            assertThat(target.array()).startsWith(Arrays.copyOfRange(content, from, from + there));
+            assertThat(Arrays.mismatch(target.array(), 0, there, content, from, from + there))
+                    .as("first wrong byte from %s on", from)
+                    .isNegative();
         }
         assertThat(reads.read(ByteBuffer.allocate(1), content.length)).isNegative();
         assertThat(reads.read(ByteBuffer.allocate(1), 10L * content.length)).isNegative();

@@ -30,6 +30,8 @@ final class PemTextTest {
         KeyPairGenerator generator = KeyPairGenerator.getInstance(kind.startsWith("secp") ? "EC" : kind);
         if (kind.startsWith("secp")) {
             generator.initialize(new ECGenParameterSpec(kind), RANDOM);
+        } else if (kind.equals("RSA")) {
+            generator.initialize(2048, RANDOM); // Longer ones take seconds to find.
         }
         return generator.generateKeyPair();
     }
