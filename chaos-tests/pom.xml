@@ -16,7 +16,7 @@
       <artifactId>argosy-client</artifactId>
       <version>${project.version}</version>
     </dependency>
-    <!-- Only so that the servers' library folder is there before the integration tests start. -->
+    <!-- Integration tests run its commands, and start servers from its folder of libraries. -->
     <dependency>
       <groupId>io.argosy</groupId>
       <artifactId>argosy-cli</artifactId>
@@ -323,8 +323,8 @@
           <execution>
             <id>default</id>
             <configuration>
-              <!-- Most of the time they wait for servers. -->
-              <forkCount>3</forkCount>
+              <!-- Each has a cluster. With three of them on two cores, clients run out of time. -->
+              <forkCount>2</forkCount>
               <!-- The longest ones come early by their names. -->
               <runOrder>alphabetical</runOrder>
               <excludedGroups>alone</excludedGroups>

@@ -87,6 +87,8 @@
         <configuration>
           <!-- Most of the time they wait. -->
           <forkCount>4</forkCount>
+          <!-- The one that waits longest, TwoGroupsTest, comes early by its name. -->
+          <runOrder>reversealphabetical</runOrder>
           <systemPropertyVariables>
             <argosy.fork>0${surefire.forkNumber}</argosy.fork>
           </systemPropertyVariables>

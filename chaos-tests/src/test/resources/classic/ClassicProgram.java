@@ -37,6 +37,9 @@ public final class ClassicProgram {
     /** Between two looks at the routes; what clients do if nobody sets it. */
     private static final int POLL_MILLIS = Integer.getInteger("poll", 30_000);
 
+    /** Clients give a call 3 s, which a process that has just started on a busy machine needs for itself. */
+    private static final int TIMEOUT_MILLIS = Integer.getInteger("timeout", 20_000);
+
     private static final int ORDER_KEYS = 4;
 
     private final String servers;
@@ -88,6 +91,8 @@ public final class ClassicProgram {
     private void start(DefaultMQProducer producer) throws Exception {
         producer.setNamesrvAddr(servers);
         producer.setPollNameServerInterval(POLL_MILLIS);
+        producer.setSendMsgTimeout(TIMEOUT_MILLIS);
+        producer.setMqClientApiTimeout(TIMEOUT_MILLIS);
         producer.setUseTLS(Boolean.getBoolean("tls"));
         producer.setInstanceName(System.nanoTime() + "");
         producer.start();
@@ -290,6 +295,7 @@ public final class ClassicProgram {
         consumer.setInstanceName(System.nanoTime() + "");
         consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_LAST_OFFSET);
         consumer.setPollNameServerInterval(POLL_MILLIS);
+        consumer.setMqClientApiTimeout(TIMEOUT_MILLIS);
         consumer.setMaxReconsumeTimes(Integer.getInteger("attempts", 16));
         consumer.subscribe(topic, tags);
         if (orderly) {
@@ -333,6 +339,7 @@ public final class ClassicProgram {
         consumer.setUseTLS(Boolean.getBoolean("tls"));
         consumer.setInstanceName(System.nanoTime() + "");
         consumer.setPollNameServerInterval(POLL_MILLIS);
+        consumer.setMqClientApiTimeout(TIMEOUT_MILLIS);
         consumer.subscribe(topic, "*");
         consumer.start();
         Thread reader = new Thread(() -> {

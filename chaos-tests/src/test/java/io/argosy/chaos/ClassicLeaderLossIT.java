@@ -26,8 +26,8 @@ class ClassicLeaderLossIT {
     private static final boolean LONG = Boolean.getBoolean("argosy.long");
     private static final int KILLS = LONG ? 5 : 1;
 
-    /** Clients ask for routes every 30 s; here they are told to do it more often, as docs/migration.md advises. */
-    private static final String POLL = "poll=" + (LONG ? 30_000 : 2_000);
+    /** Clients as they come in the long run; else they ask for routes more often, as docs/migration.md advises. */
+    private static final String[] SETTINGS = LONG ? new String[] {"timeout=3000"} : new String[] {"poll=2000"};
 
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
@@ -39,10 +39,10 @@ class ClassicLeaderLossIT {
 
     @Test
     void nothingIsLostOrOutOfOrderOrCommittedTwice(TestCluster cluster) {
-        try (ClassicClient sender = ClassicClient.start("4.9.8", cluster.endpoints(), POLL);
-                ClassicClient decider = ClassicClient.start("5.3.3", cluster.endpoints(), POLL);
-                ClassicClient reader = ClassicClient.start("4.9.8", cluster.endpoints(), POLL);
-                ClassicClient puller = ClassicClient.start("5.3.3", cluster.endpoints(), POLL)) {
+        try (ClassicClient sender = ClassicClient.start("4.9.8", cluster.endpoints(), SETTINGS);
+                ClassicClient decider = ClassicClient.start("5.3.3", cluster.endpoints(), SETTINGS);
+                ClassicClient reader = ClassicClient.start("4.9.8", cluster.endpoints(), SETTINGS);
+                ClassicClient puller = ClassicClient.start("5.3.3", cluster.endpoints(), SETTINGS)) {
             reader.ask("consuming", "consume", "loss-push", PLAIN);
             reader.ask("consuming", "orderly", "loss-orderly", ORDERED);
             reader.ask("consuming", "consume", "loss-tx", TRANSACTIONS);

@@ -20,9 +20,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Replicas come and go while sends go on, none of which fails. */
 @Timeout(600)
+@EnabledIfSystemProperty(
+        named = "argosy.long",
+        matches = "true",
+        disabledReason =
+                "SKIPPED: the tests of raft/ and cli/ exchange replicas, too; run it with scripts/verify.sh -Dargosy.long=true")
 class MembershipIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

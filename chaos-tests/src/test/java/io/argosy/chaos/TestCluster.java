@@ -1,30 +1,42 @@
 package io.argosy.chaos;
 
+import io.argosy.cli.ArgosyMain;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
+import picocli.CommandLine;
 
 /** A cluster for tests: free ports, a folder of its own, stopped and deleted at the end. */
 final class TestCluster extends Cluster {
 
     private static final int PORTS_PER_CLUSTER = 100;
 
-    private TestCluster(Path home, Path folder, int basePort, Map<String, String> environment) {
-        super(home, folder, basePort, 3, environment);
+    private final int basePort;
+
+    private TestCluster(Path folder, int basePort, Map<String, String> environment) {
+        super(Path.of(required("argosy.home")), folder, basePort, 3, withQuickCompiler(environment));
+        this.basePort = basePort;
+    }
+
+    /** Servers live for seconds here, in which the second compiler costs more than it gives. */
+    private static Map<String, String> withQuickCompiler(Map<String, String> environment) {
+        Map<String, String> settings = new HashMap<>(environment);
+        settings.putIfAbsent("ARGOSY_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+        return settings;
     }
 
     static TestCluster start(String name, Map<String, String> environment) {
-        Path home = Path.of(required("argosy.home"));
         Path folder = Path.of(required("argosy.work")).resolve(name);
         Folders.delete(folder);
-        Map<String, String> settings = new HashMap<>(environment);
-        // Servers live for seconds here, in which the second compiler costs more than it gives.
-        settings.put("ARGOSY_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
-        TestCluster cluster = new TestCluster(home, folder, freeBasePort(), settings);
+        TestCluster cluster = new TestCluster(folder, freeBasePort(), environment);
         try {
             cluster.start();
         } catch (RuntimeException e) {
@@ -36,6 +48,37 @@ final class TestCluster extends Cluster {
 
     static TestCluster start(String name) {
         return start(name, Map.of());
+    }
+
+    @Override
+    public TestCluster with(Map<String, String> otherEnvironment) {
+        return new TestCluster(folder(), basePort, otherEnvironment);
+    }
+
+    /** In this process: one of its own costs seconds for each command. The scripts and {@code PackageIT} start such ones. */
+    @Override
+    public ScriptResult argosyResult(String... arguments) {
+        CommandLine line = ArgosyMain.commandLineFor(arguments);
+        List<String> words = new ArrayList<>(List.of(arguments));
+        CommandLine called = line;
+        for (String word : arguments) {
+            CommandLine next = called.getSubcommands().get(word);
+            if (next == null) {
+                break;
+            }
+            called = next;
+        }
+        if (called.getCommandSpec().findOption("--secret-file") != null) {
+            words.addAll(List.of(
+                    "--endpoints",
+                    endpoints(),
+                    "--secret-file",
+                    folder().resolve("cluster.secret").toString()));
+        }
+        StringWriter output = new StringWriter();
+        PrintWriter both = new PrintWriter(output, true);
+        int exitCode = line.setOut(both).setErr(both).execute(words.toArray(String[]::new));
+        return new ScriptResult(exitCode, output.toString());
     }
 
     @Override

@@ -57,7 +57,7 @@ class UpgradeIT {
     private void startTheReleaseBefore(String name) throws IOException {
         before = TestCluster.start(
                 name, Map.of("CHAOS_RELEASE", Release.LEVEL_7.unpack().toString()));
-        now = before.with(Map.of("ARGOSY_JAVA_OPTS", "-XX:TieredStopAtLevel=1"));
+        now = before.with(Map.of());
     }
 
     /** An application with official clients: sends one message after the other, and reads what comes. */
