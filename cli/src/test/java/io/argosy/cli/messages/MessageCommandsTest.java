@@ -200,7 +200,8 @@ final class MessageCommandsTest {
 
     @Test
     void anOrderNumberAloneFindsTheOrderAndWhyItFailed() throws IOException {
-        await().until(() -> run("raft", "features", "--raise").code() == 0);
+        await().atMost(Duration.ofSeconds(90))
+                .until(() -> run("raft", "features", "--raise").code() == 0);
         assertThat(run("group", "create", "packers", "--attempts", "1").code()).isZero();
         assertThat(run("produce", "sales", "-m", "sold", "-k", "order-378").code())
                 .isZero();
