@@ -202,6 +202,11 @@ final class Browser implements AutoCloseable {
                 Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", dark ? "dark" : "light"))));
     }
 
+    /** @param name such as {@code Europe/Berlin} */
+    void zone(String name) throws Exception {
+        ask("Emulation.setTimezoneOverride", Map.of("timezoneId", name));
+    }
+
     /** Of the whole page, as PNG. */
     void picture(Path file) throws Exception {
         JsonNode shot = ask("Page.captureScreenshot", Map.of("format", "png", "captureBeyondViewport", true));

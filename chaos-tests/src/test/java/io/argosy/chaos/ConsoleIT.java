@@ -18,7 +18,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -42,6 +47,21 @@ class ConsoleIT {
 
     private static final String MARKUP = "<img src=x onerror=\"window.pwned=1\">'\"";
     private static final String RIGHT_TO_LEFT = "\u202eevil\u202c \u0645\u0631\u062d\u0628\u0627";
+
+    /** As a proxy passes it on. */
+    private static final String PATH = "/tools/argosy/";
+
+    /** Hardly that of the machine, and off by three quarters of an hour. */
+    private static final ZoneId ZONE = ZoneId.of("Asia/Kathmandu");
+
+    /** Names that are copied as something else, and cells that hide each other or lie outside of their table. */
+    private static final String BADLY_SHOWN = """
+            [...[...document.querySelectorAll('main .name')].filter(name => {
+              getSelection().selectAllChildren(name);
+              return name.offsetWidth && String(getSelection()) !== name.textContent;
+            }), ...[...document.querySelectorAll('main .scroll, main td:not(.wide)')].filter(box => box.scrollWidth > box.clientWidth + 1)]
+              .map(node => node.textContent).join(', ')
+            """;
 
     private static TestCluster cluster;
     private static Path folder;
@@ -75,9 +95,13 @@ class ConsoleIT {
         console = builder.start();
         BufferedReader said =
                 new BufferedReader(new InputStreamReader(console.getInputStream(), StandardCharsets.UTF_8));
-        address = Optional.ofNullable(said.readLine()).orElseThrow().replaceFirst(".* (http\\S+)", "$1");
+        address = Optional.ofNullable(said.readLine())
+                .orElseThrow()
+                .replaceFirst(".* (http\\S+)", "$1")
+                .replace("/?", PATH + "?");
         browser = new Browser(program.orElseThrow(), folder.resolve("browser"));
         browser.look(1280, 900, false);
+        browser.zone(ZONE.getId());
         browser.open(address);
         browser.await("location.search === '' && !!document.querySelector('main h1')");
     }
@@ -154,10 +178,15 @@ class ConsoleIT {
                     .as(page)
                     .isEqualTo("0");
             assertThat(browser.evaluate("String(window.pwned)")).as(page).isEqualTo("undefined");
-            // Nothing is wider than the page.
-            assertThat(browser.evaluate("document.documentElement.scrollWidth <= innerWidth"))
-                    .as(page)
-                    .isEqualTo("true");
+            assertThat(text).as(page + " has a time in UTC").doesNotContainPattern("\\dT\\d\\d:[\\d:.]+Z");
+            for (int width : List.of(390, 1280)) {
+                browser.look(width, 900, false);
+                // Nothing is wider than the page, once charts have followed.
+                browser.await("document.documentElement.scrollWidth <= " + width);
+                assertThat(browser.evaluate(BADLY_SHOWN))
+                        .as(page + " in " + width)
+                        .isEmpty();
+            }
         }
         assertThat(show("messages?topic=-looks")).contains("<img src=x");
         assertThat(show("topics/" + LONG)).contains(LONG);
@@ -173,13 +202,43 @@ class ConsoleIT {
     }
 
     @Test
+    void timesAreShownAndTypedInTheZoneOfTheReader() throws Exception {
+        Instant stored = Instant.parse(new ObjectMapper()
+                .readTree(cluster.argosy("message", "list", "-o", "json", "--", "-looks"))
+                .at("/items/0/storedAt")
+                .asText());
+        OffsetDateTime there = stored.atZone(ZONE).toOffsetDateTime();
+        assertThat(show("messages?topic=-looks"))
+                .contains(there.format(DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT)));
+
+        browser.evaluate("document.querySelector('[name=from]').value = document.querySelector('td.num').innerText;"
+                + " document.querySelector('main form').requestSubmit()");
+
+        browser.await("/--from/.test(document.querySelector('main').innerText)");
+        assertThat(browser.evaluate("document.querySelector('main').innerText"))
+                .contains(
+                        "--from " + there.format(DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ssxxx", Locale.ROOT)))
+                .contains("<img src=x");
+        assertThat(browser.evaluate("""
+                import('./parts.js').then(({ clock, instant }) => [-400, -40, -1, 0, 1, 400].map(days => Math.floor(Date.now() / 1e3) * 1e3 + days * 864e5)
+                  .filter(at => Date.parse(instant(clock(at, true))) !== at).join()
+                  + ['', '1h', '02-30', '25:00', '2026-01-31T12:00:00Z'].filter(text => instant(text) !== text).join())
+                """)).as("not read as it was shown").isEmpty();
+        show("timers");
+        browser.await("!!document.querySelector('.column')");
+        assertThat(browser.evaluate(
+                        "[...document.querySelectorAll('.column')].every(hour => /:00 /.test(hour.textContent))"))
+                .isEqualTo("true");
+    }
+
+    @Test
     void aTabKeepsTheTokenToItself() throws Exception {
         browser.open("about:blank");
         browser.open(address.replaceFirst("\\?.*", "#/topics"));
         browser.await("!!document.querySelector('main table')");
 
         assertThat(browser.evaluate("document.cookie")).isEmpty();
-        assertThat(browser.evaluate("sessionStorage.getItem('argosy.token')"))
+        assertThat(browser.evaluate("sessionStorage.getItem('argosy.token:" + PATH + "')"))
                 .isEqualTo(address.replaceFirst(".*token=", ""));
     }
 
@@ -198,8 +257,7 @@ class ConsoleIT {
             browser.await("!!document.querySelector('input[type=password]')");
             logIn("document", "guessed");
             browser.await("/there is no user 'clerk'/.test(document.querySelector('.refused').textContent)");
-            logIn("document", secret);
-            browser.await("!!document.querySelector('nav ul')");
+            aLateRefusalLocksNothing(secret);
 
             assertThat(show("topics")).contains("-looks").doesNotContain(LONG);
             assertThat(show("messages?topic=-looks"))
@@ -224,9 +282,39 @@ class ConsoleIT {
         browser.await("!!document.querySelector('nav ul')");
     }
 
+    /** What is typed stays while a refusal comes, and so does the page if the end of one comes after the login. */
+    private static void aLateRefusalLocksNothing(String secret) throws Exception {
+        browser.evaluate("""
+                import('./door.js').then(async door => {
+                  const read = Response.prototype.json, form = document.querySelector('form');
+                  const refusal = () => new Promise(begun => {
+                    Response.prototype.json = async function () {
+                      Response.prototype.json = read;
+                      const json = await read.call(this);
+                      await new Promise(end => begun(end));
+                      return json;
+                    };
+                    window.answered = false;
+                    door.call('overview').then(() => { window.answered = true; });
+                  });
+                  location.hash = '#/groups';
+                  (await refusal())();
+                  window.endRefusal = await refusal();
+                  window.stayed = form.isConnected;
+                })
+                """);
+        assertThat(browser.evaluate("stayed")).isEqualTo("true");
+        logIn("document", secret);
+        browser.await("!!document.querySelector('#guest button')");
+
+        browser.evaluate("endRefusal()");
+
+        browser.await("answered && !!document.querySelector('nav ul')");
+    }
+
     /** This one asks nothing meanwhile; both go on with the new login. */
     private static void anotherTabLogsInAgain(String secret) throws Exception {
-        browser.evaluate("window.other = open('/#/clients'); true");
+        browser.evaluate("window.other = open('#/clients'); true");
         browser.await("!!other.document.querySelector('#guest button')");
         show("messages?topic=-looks");
 

@@ -161,10 +161,13 @@ final class Api {
         return new Reply(200, answer);
     }
 
-    /** Counted for the whole cluster: a user that may not see that sees the next messages alone. */
+    /**
+     * By quarters, of which a page makes the hours of its zone. Counted for the whole cluster: a user that may not see that sees the next
+     * messages alone.
+     */
     private JsonNode hours() throws Asking.Failure {
         try {
-            return asking.json(List.of("timer", "histogram", "--per", "1h", "--count", "24"));
+            return asking.json(List.of("timer", "histogram", "--per", "15m", "--count", "96"));
         } catch (Asking.Failure e) {
             if (e.isRefusal()) {
                 return Asking.JSON.createObjectNode();
@@ -318,7 +321,9 @@ final class Api {
         List<JsonNode> found = new ArrayList<>();
         Set<String> connected = new HashSet<>();
         for (JsonNode client : clients.json().path("items")) {
-            if (Lists.has(nameAndGroup(client), query.getOrDefault("find", ""))) {
+            boolean hasLooked =
+                    client.has("leftAt") && client.path("group").asText().equals(Commands.READER_GROUP);
+            if (!hasLooked && Lists.has(nameAndGroup(client), query.getOrDefault("find", ""))) {
                 found.add(client);
                 if (!client.has("leftAt")) {
                     connected.add(client.path("name").asText());

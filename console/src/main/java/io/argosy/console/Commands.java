@@ -6,6 +6,9 @@ import java.util.List;
 @FunctionalInterface
 public interface Commands {
 
+    /** As which commands look at messages. The protocol wants a group for reading; this one never commits anything. */
+    String READER_GROUP = "argosy-cli-reader";
+
     /**
      * @param words as in a terminal, without {@code argosy} and without options that say where the cluster is
      * @param json whether it prints JSON, else text for people

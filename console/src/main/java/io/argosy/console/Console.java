@@ -23,7 +23,10 @@ import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The console's web server: a few files, and JSON under {@code /api}. */
+/**
+ * The console's web server: a few files, and JSON under {@code api/}. A proxy may have it below any path, and pass that path on or cut it off: so
+ * all addresses in answers are relative, and what stands before a file or {@code api/} in a request does not count.
+ */
 public final class Console implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Console.class);
@@ -38,9 +41,12 @@ public final class Console implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofSeconds(5);
     private static final Duration CHANGE_MAX = Duration.ofSeconds(20);
 
+    private static final String API = "/api/";
+
     private static final Map<String, String> FILES = Map.of(
             "/", "text/html; charset=utf-8",
             "/console.css", "text/css; charset=utf-8",
+            "/icon.svg", "image/svg+xml",
             "/parts.js", "text/javascript; charset=utf-8",
             "/charts.js", "text/javascript; charset=utf-8",
             "/pages.js", "text/javascript; charset=utf-8",
@@ -135,19 +141,29 @@ public final class Console implements AutoCloseable {
             headers.set("Cache-Control", "no-store");
             String path = exchange.getRequestURI().getPath();
             Map<String, String> query = query(exchange.getRequestURI().getRawQuery());
-            if (path.startsWith("/api/")) {
-                Api.Reply reply = reply(exchange, path.substring("/api/".length()), query);
+            String file = lastOf(exchange.getRequestURI().getRawPath());
+            if (path.contains(API)) {
+                Api.Reply reply = reply(exchange, path.substring(path.indexOf(API) + API.length()), query);
                 json(exchange, reply.status(), reply.body());
-            } else if (FILES.containsKey(path)) {
-                file(exchange, path);
+            } else if (FILES.containsKey(file)) {
+                file(exchange, file);
             } else {
-                headers.set("Location", "/");
+                // The page finds its files only from an address that ends with a slash.
+                Optional<String> asked =
+                        Optional.ofNullable(exchange.getRequestURI().getRawQuery());
+                headers.set(
+                        "Location", "." + file + "/" + asked.map("?"::concat).orElse(""));
                 exchange.sendResponseHeaders(302, -1);
             }
         } catch (RuntimeException e) {
             // The browser sees a broken connection, and asks again.
             log.error("a request failed path={}", exchange.getRequestURI().getPath(), e);
         }
+    }
+
+    /** With its slash. */
+    private static String lastOf(String path) {
+        return "/" + path.substring(path.lastIndexOf('/') + 1);
     }
 
     private Api.Reply reply(HttpExchange exchange, String path, Map<String, String> query) throws IOException {

@@ -45,10 +45,10 @@ final class MessageAnswers {
             words.add("--where=" + query.get("where"));
         }
         if (!query.getOrDefault("from", "").isEmpty()) {
-            words.add("--from=" + query.get("from"));
+            words.add("--from=" + zoned(query.getOrDefault("from", "")));
         }
         if (!query.getOrDefault("to", "").isEmpty()) {
-            words.add("--to=" + query.get("to"));
+            words.add("--to=" + zoned(query.getOrDefault("to", "")));
         }
         if (!topic.isEmpty()) {
             words.addAll(List.of("--", topic));
@@ -72,6 +72,12 @@ final class MessageAnswers {
         String to = last.plusMillis(1).toString();
         long shown = seen.stream().filter(each -> storedAt(each).equals(last)).count();
         older.put("to", to).put("skip", shown);
+    }
+
+    /** Pages name the zone of their reader. A time without one is UTC: no reader knows that of this machine. */
+    private static String zoned(String time) {
+        return time.replaceFirst("^\\d{4}-\\d\\d-\\d\\d$", "$0T00:00")
+                .replaceFirst("^(\\d{4}-\\d\\d-\\d\\d)[T ]([\\d:.]+)$", "$1T$2Z");
     }
 
     private static Instant storedAt(JsonNode message) {

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * Users that have logged in. A browser proves it with two things: a cookie, which no script can read, and a key, which the pages keep and send
@@ -66,10 +67,11 @@ final class Sessions {
     Optional<Session> of(HttpExchange exchange) {
         long nowMillis = clock.millis();
         String key = Door.header(exchange);
-        return cookie(exchange)
-                .flatMap(id -> Optional.ofNullable(
+        return cookies(exchange)
+                .flatMap(id -> Stream.ofNullable(
                         all.computeIfPresent(id, (same, seen) -> seen.isOver(nowMillis) ? null : seen)))
                 .filter(seen -> equal(seen.session.key, key))
+                .findFirst()
                 .map(seen -> {
                     all.replace(seen.session.id, new Seen(seen.session, nowMillis));
                     return seen.session;
@@ -81,22 +83,19 @@ final class Sessions {
         setCookie(exchange, "", 0);
     }
 
+    /** Without a path it is for the folder of the request, which is {@code api} wherever a proxy has the console. */
     private void setCookie(HttpExchange exchange, String value, long seconds) {
         exchange.getResponseHeaders()
-                .set(
-                        "Set-Cookie",
-                        cookie + "=" + value + "; Max-Age=" + seconds + "; Path=/api/; HttpOnly; SameSite=Strict");
+                .set("Set-Cookie", cookie + "=" + value + "; Max-Age=" + seconds + "; HttpOnly; SameSite=Strict");
     }
 
-    private Optional<String> cookie(HttpExchange exchange) {
-        for (String line : exchange.getRequestHeaders().getOrDefault("Cookie", List.of())) {
-            for (String pair : line.split(";", -1)) {
-                if (pair.strip().startsWith(cookie + "=")) {
-                    return Optional.of(pair.strip().substring(cookie.length() + 1));
-                }
-            }
-        }
-        return Optional.empty();
+    /** A browser may have several of that name, for different paths. */
+    private Stream<String> cookies(HttpExchange exchange) {
+        return exchange.getRequestHeaders().getOrDefault("Cookie", List.of()).stream()
+                .flatMap(line -> Stream.of(line.split(";", -1)))
+                .map(String::strip)
+                .filter(pair -> pair.startsWith(cookie + "="))
+                .map(pair -> pair.substring(cookie.length() + 1));
     }
 
     private String secret() {

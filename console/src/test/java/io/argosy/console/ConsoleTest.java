@@ -1,6 +1,7 @@
 package io.argosy.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -14,11 +15,17 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -54,6 +61,11 @@ class ConsoleTest {
             case "message list --limit=26 -- orders" -> messages(26);
             case "message query --limit=26 --key=order-7" -> messages(2);
             case "message list --limit=51 --to=2026-01-31T12:00:00.001Z -- orders" -> messages(30);
+            case "client list" -> """
+                    {"items": [{"name": "shop", "group": "billing", "leftAt": "2026-01-31T12:00:00Z"},
+                      {"name": "looked", "group": "argosy-cli-reader", "leftAt": "2026-01-31T12:00:00Z"},
+                      {"name": "looks", "group": "argosy-cli-reader"}]}
+                    """;
             default -> json ? "{}" : "done";
         };
         return words.contains("nothing")
@@ -114,6 +126,49 @@ class ConsoleTest {
                 "/console.css", "/parts.js", "/charts.js", "/pages.js", "/messages.js", "/door.js", "/frame.js")) {
             assertThat(get(file).statusCode()).as(file).isEqualTo(200);
         }
+    }
+
+    @Test
+    void belowAPathNothingLeadsOutOfIt() throws Exception {
+        Pattern named = Pattern.compile("(?:href=\"|src=\"|from '|import '|fetch\\(')([^\"']+)");
+        Set<URI> seen = new HashSet<>();
+        Deque<URI> next = new ArrayDeque<>(List.of(URI.create("/tools/argosy/")));
+        while (!next.isEmpty()) {
+            URI file = next.pop();
+            assertThat(file.getPath()).startsWith("/tools/argosy/");
+            if (seen.add(file) && !file.getPath().contains("/api/")) {
+                HttpResponse<String> answer = get(file.getPath());
+                assertThat(answer.statusCode()).as(file.getPath()).isEqualTo(200);
+                named.matcher(answer.body()).results().forEach(found -> next.add(file.resolve(found.group(1))));
+            }
+        }
+
+        assertThat(seen).contains(URI.create("/tools/argosy/door.js"), URI.create("/tools/argosy/api/login"));
+        assertThat(json(get("/tools/argosy/api/groups")).path("all").asInt()).isPositive();
+        assertThat(get("/tools/argosy?token=1").headers().firstValue("location"))
+                .hasValue("./argosy/?token=1");
+    }
+
+    @Test
+    void theZoneOfTheMachineCountsForNoTime() throws Exception {
+        Map.of(
+                        "2026-01-31T12:00:00", "2026-01-31T12:00:00Z",
+                        "2026-01-31%2012:00", "2026-01-31T12:00Z",
+                        "2026-01-31", "2026-01-31T00:00Z",
+                        "2026-01-31T12:00:00-05:00", "2026-01-31T12:00:00-05:00",
+                        "1h", "1h")
+                .forEach((typed, meant) -> {
+                    ran.clear();
+                    assertThatCode(() -> get("/api/messages?topic=orders&from=" + typed + "&to=" + typed))
+                            .doesNotThrowAnyException();
+                    assertThat(ran).anyMatch(words -> words.containsAll(List.of("--from=" + meant, "--to=" + meant)));
+                });
+    }
+
+    @Test
+    void commandsThatHaveLookedAtMessagesAreNoClientsThatLeft() throws Exception {
+        assertThat(json(get("/api/clients")).path("items").findValuesAsText("name"))
+                .containsExactly("looks", "shop");
     }
 
     @Test

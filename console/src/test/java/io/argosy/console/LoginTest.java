@@ -84,7 +84,7 @@ class LoginTest {
         HttpResponse<String> in = post("/api/login", LOG_IN, "login", "");
         assertThat(in.statusCode()).as(in.body()).isEqualTo(200);
         String set = in.headers().firstValue("set-cookie").orElseThrow();
-        assertThat(set).contains("HttpOnly", "SameSite=Strict", "Path=/api/");
+        assertThat(set).contains("HttpOnly", "SameSite=Strict").doesNotContain("Path");
         cookie = set.replaceFirst(";.*", "");
         key = json(in).path("key").asText();
     }
@@ -116,6 +116,15 @@ class LoginTest {
                         .asText())
                 .isEqualTo("done");
         assertThat(ran).contains("anna: group resume billing").doesNotContain(": group resume billing");
+    }
+
+    @Test
+    void aCookieOfTheSameNameFromAnotherPathHidesNoSession() throws Exception {
+        logIn();
+
+        assertThat(get("/api/overview", key, cookie.replaceFirst("=.*", "=old; ") + cookie)
+                        .statusCode())
+                .isEqualTo(200);
     }
 
     /** Browsers send the cookie with them if the page comes from another port of this host. */

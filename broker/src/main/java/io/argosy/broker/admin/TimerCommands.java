@@ -104,10 +104,10 @@ record TimerCommands(AdminParts parts, InstantSource clock) {
     void count(CountTimersRequest request, OperatorCall<CountTimersResponse> call) {
         long spanMillis = Math.max(1, request.getSpanMillis());
         int buckets = Math.max(1, Math.min(request.getBuckets(), BUCKETS_MAX));
-        long nowMillis = clock.millis();
+        long fromMillis = clock.millis() / spanMillis * spanMillis; // Hours are full hours.
         long[] counts = new long[buckets];
         WaitingCounts waiting = new WaitingCounts(parts.state().waiting(), LOOKS_MAX);
-        boolean exact = waiting.perSpan(nowMillis, spanMillis, buckets, span -> counts[span]++);
+        boolean exact = waiting.perSpan(fromMillis, spanMillis, buckets, span -> counts[span]++);
         CountTimersResponse.Builder response = CountTimersResponse.newBuilder()
                 .setStatus(
                         exact
@@ -116,7 +116,7 @@ record TimerCommands(AdminParts parts, InstantSource clock) {
                                         AdminCode.ADMIN_CODE_OK,
                                         "more than " + LOOKS_MAX
                                                 + " messages are due in this time: the later counts include recalled ones"))
-                .setFromMillis(nowMillis)
+                .setFromMillis(fromMillis)
                 .setAll(Math.max(waiting.delayed(), LongStream.of(counts).sum()))
                 .setAllBytes(parts.state().waiting().totals().bytes());
         for (long count : counts) {

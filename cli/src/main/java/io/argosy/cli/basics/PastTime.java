@@ -14,7 +14,7 @@ public final class PastTime {
 
     /** For messages and help. */
     public static final String EXAMPLES =
-            "2026-01-31T12:00:00Z, 2026-01-31T12:00:00 (here), 1h (an hour ago), today, yesterday or 2026-01-31 (0:00 here)";
+            "2026-01-31T12:00:00Z, 2026-01-31T12:00:00 or 12:00 (here), 1h (an hour ago), today, yesterday or 2026-01-31 (0:00 here)";
 
     private PastTime() {}
 
@@ -32,15 +32,19 @@ public final class PastTime {
             return Optional.of(today.minusDays(1).atStartOfDay(zone).toInstant());
         }
         Optional<Duration> ago = DurationConverter.parse(text.startsWith("-") ? text.substring(1) : text);
-        return ago.isPresent() ? ago.map(now::minus) : exact(text).or(() -> local(text, zone));
+        return ago.isPresent() ? ago.map(now::minus) : exact(text).or(() -> local(text, today, zone));
     }
 
-    private static Optional<Instant> local(String text, ZoneId zone) {
+    /** Also as the console shows it: without the day if that is today, and without the year if it is this one. */
+    private static Optional<Instant> local(String text, LocalDate today, ZoneId zone) {
+        String whole = text.replaceFirst("^\\d\\d:", today + "T$0")
+                .replaceFirst("^\\d\\d-\\d\\d\\b", today.getYear() + "-$0")
+                .replace(' ', 'T');
         try {
             return Optional.of(
-                    text.contains("T")
-                            ? LocalDateTime.parse(text).atZone(zone).toInstant()
-                            : LocalDate.parse(text).atStartOfDay(zone).toInstant());
+                    whole.contains("T")
+                            ? LocalDateTime.parse(whole).atZone(zone).toInstant()
+                            : LocalDate.parse(whole).atStartOfDay(zone).toInstant());
         } catch (DateTimeParseException e) {
             return Optional.empty();
         }
@@ -49,7 +53,7 @@ public final class PastTime {
     /** With its zone; empty if it is none. */
     public static Optional<Instant> exact(String text) {
         try {
-            return Optional.of(OffsetDateTime.parse(text).toInstant());
+            return Optional.of(OffsetDateTime.parse(text.replace(' ', 'T')).toInstant());
         } catch (DateTimeParseException e) {
             return Optional.empty();
         }

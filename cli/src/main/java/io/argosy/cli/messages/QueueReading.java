@@ -9,6 +9,7 @@ import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.internal.queues.WholeTopic;
+import io.argosy.console.Commands;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -26,9 +27,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Tags are compared here, not by the brokers: so it is known at any time how far each queue was read.
  */
 public final class QueueReading implements AutoCloseable {
-
-    /** The protocol wants a group for reading; this one never commits anything. */
-    private static final String READER_GROUP = "argosy-cli-reader";
 
     /** Where to begin in a queue. */
     public interface Start {
@@ -69,7 +67,8 @@ public final class QueueReading implements AutoCloseable {
             throw CommandFailure.usage("topic " + topic + " has no queue " + queue + "; it has "
                     + (last == 0 ? "only queue 0" : "queues 0 to " + last));
         }
-        this.consumer = client.ask(asked -> asked.pullConsumer(READER_GROUP).build());
+        this.consumer =
+                client.ask(asked -> asked.pullConsumer(Commands.READER_GROUP).build());
         this.whole = queue == null ? Optional.of(new WholeTopic(this::beginning, consumer::assign)) : Optional.empty();
         whole.ifPresent(each -> each.add(queues));
         try {
@@ -108,7 +107,7 @@ public final class QueueReading implements AutoCloseable {
 
     /** Of the oldest message that is kept; refused if there is no such topic. */
     static long firstOffset(ArgosyClient client, QueueRef queue) {
-        try (PullConsumer consumer = client.pullConsumer(READER_GROUP).build()) {
+        try (PullConsumer consumer = client.pullConsumer(Commands.READER_GROUP).build()) {
             return consumer.beginningOffset(queue);
         }
     }

@@ -102,7 +102,7 @@ public final class TimerCommand extends CommandGroup {
                 names = "--per",
                 paramLabel = "DURATION",
                 converter = DurationConverter.class,
-                description = "Time of each line (default: 1m)")
+                description = "Time of each line; hours are full hours, days those of UTC (default: 1m)")
         private Duration per = Duration.ofMinutes(1);
 
         @Option(

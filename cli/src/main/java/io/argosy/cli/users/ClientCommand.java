@@ -98,7 +98,7 @@ public final class ClientCommand extends CommandGroup {
                 .json("topics", row -> row.client.getTopicsList())
                 .json("moreTopics", row -> row.client.getMoreTopics())
                 .column("DOES", row -> does(row.client), Look.PLAIN.broken())
-                .json("language", row -> row.client.getLanguage())
+                .json("language", row -> language(row.client))
                 .json("clientVersion", row -> row.client.getVersion())
                 .json("address", row -> row.client.getAddress())
                 .json("replica", row -> row.client.getReplicaId())
@@ -121,7 +121,7 @@ public final class ClientCommand extends CommandGroup {
                         Look.PLAIN.leftOut(3))
                 .column(
                         "PROGRAM",
-                        row -> (row.client.getLanguage() + " " + row.client.getVersion()).strip(),
+                        row -> (language(row.client) + " " + row.client.getVersion()).strip(),
                         Look.PLAIN.leftOut(2))
                 .column("ADDRESS", row -> row.client.getAddress(), Look.PLAIN.leftOut(1));
 
@@ -156,6 +156,11 @@ public final class ClientCommand extends CommandGroup {
         /** Others asked for addresses and no more, as commands like this one do. */
         private static boolean isNamed(ClientInfo client) {
             return client.getClientType() != 0 || !client.getGroup().isEmpty();
+        }
+
+        /** Our push consumers name another one, by which brokers know how they work through an answer. */
+        private static String language(ClientInfo client) {
+            return client.getLanguage().equals("ARGOSY") ? "JAVA" : client.getLanguage();
         }
 
         private static boolean isProducer(ClientInfo client) {

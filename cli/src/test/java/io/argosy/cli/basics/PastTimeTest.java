@@ -34,11 +34,22 @@ final class PastTimeTest {
     }
 
     @Test
+    void whatTheConsoleShowsIsATime() {
+        assertThat(time("12:15")).isEqualTo("2026-03-29T10:15:00Z");
+        assertThat(time("01:15:07")).isEqualTo("2026-03-29T00:15:07Z");
+        assertThat(time("01-31 12:00:05")).isEqualTo("2026-01-31T11:00:05Z");
+        assertThat(time("2025-12-23 02:45")).isEqualTo("2025-12-23T01:45:00Z");
+        assertThat(time("2025-12-23 02:45:00+08:00")).isEqualTo("2025-12-22T18:45:00Z");
+    }
+
+    @Test
     void otherTextIsNoTime() {
         for (String text : List.of(
                 "",
                 "-",
                 "10",
+                "25:00",
+                "02-30 12:00",
                 "soon",
                 "tomorrow",
                 "--1h",

@@ -201,6 +201,7 @@ final class MessagingOperationsTest {
         long sum = histogram.get("later").asLong();
         for (JsonNode line : histogram.get("counts")) {
             sum += line.get("messages").asLong();
+            assertThat(line.get("from").asText()).endsWith(":00:00Z");
         }
         assertThat(histogram.get("later").asLong()).isPositive();
         assertThat(histogram.get("all").asLong()).isEqualTo(sum);

@@ -1,6 +1,6 @@
 // Charts, drawn to the width that they get. A chart with the same figures is the same chart: `data-key` says so.
 
-import { L, clock, h, lang, n, now, s, short, tick } from './parts.js';
+import { L, aheadMillis, clock, h, lang, n, now, s, short, span, tick } from './parts.js';
 
 const keyOf = values => {
   let hash = 0;
@@ -38,10 +38,13 @@ function runs(values, place) {
   return run.length ? [...all, run] : all;
 }
 
-export function spark(values, label) {
+/** Of up to a day. It begins with the first value: a console that has just started has a few minutes to show. */
+export function spark(day, label) {
+  const since = day.slice(Math.max(0, day.findIndex(v => v !== null))), values = since.length > 1 ? since : [...since, ...since];
   const known = values.filter(v => v !== null), top = Math.max(...known, 1), w = 96, t = 24;
   const lines = runs(values, (v, i) => [(i / (values.length - 1)) * w, t - 1 - (v / top) * (t - 3)]);
   return s('svg.spark', { viewBox: `0 0 ${w} ${t}`, preserveAspectRatio: 'none', role: 'img', 'aria-label': label, 'data-key': keyOf(values) },
+    known.length > 0 && s('title', {}, L('The last ', '最近 ') + span((since.length / day.length) * 86400)),
     lines.map(run => [
       s('path.area', { d: `${path(run)}L${run.at(-1)[0]} ${t}L${run[0][0]} ${t}Z` }),
       s('path.line', { d: stroke(run) }),
@@ -52,12 +55,12 @@ export function spark(values, label) {
 export const bar = (share, label, kind = '') => s('svg.bar', { viewBox: '0 0 100 8', preserveAspectRatio: 'none', role: 'img', 'aria-label': label },
   s('rect.rail', { width: 100, height: 8 }), s('rect.part' + (kind && '.' + kind), { width: Math.max(share > 0 ? 1 : 0, Math.min(1, share) * 100), height: 8 }));
 
-/** Times for an axis, on round hours or minutes. */
+/** Times for an axis, on round hours or minutes of the reader's clock. */
 function ticks(from, to, most) {
   const steps = [5, 10, 15, 30, 60, 120, 180, 240, 360, 720].map(m => m * 6e4);
   const step = steps.find(each => (to - from) / each <= most) || 864e5;
   const list = [];
-  for (let at = Math.ceil(from / step) * step; at <= to; at += step) list.push(at);
+  for (let at = Math.ceil((from + aheadMillis(from)) / step) * step; at <= to + aheadMillis(to); at += step) list.push(at - aheadMillis(at - aheadMillis(from)));
   return list;
 }
 
@@ -90,6 +93,16 @@ export function lagChart(values, stepMillis, future, late, label) {
         : s('text.note.strong', { x: here[0] - 10, y: Math.max(here[1] - 8, 14), 'text-anchor': 'end' }, n(last)),
     ];
   });
+}
+
+/** Counts of quarters of an hour, as those of the full hours on the reader's clock: some zones are half an hour off, or three quarters. */
+export function byHour(quarters) {
+  const hours = new Map();
+  for (const { from, messages } of quarters) {
+    const at = Date.parse(from), full = at - ((at + aheadMillis(at)) % 36e5);
+    hours.set(full, (hours.get(full) || 0) + messages);
+  }
+  return [...hours].map(([from, messages]) => ({ from, messages }));
 }
 
 /** counts: { from, messages } */

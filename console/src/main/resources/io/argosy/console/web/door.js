@@ -4,7 +4,8 @@
 
 import { L, h } from './parts.js';
 
-const KEY = 'argosy.token', TABS_MILLIS = 300;
+// Consoles of several clusters may be below paths of one host.
+const KEY = 'argosy.token:' + location.pathname, TABS_MILLIS = 300;
 const tabs = new BroadcastChannel(KEY);
 let token = '', accepted = '', open = () => {}, heard = () => {};
 try { token = sessionStorage.getItem(KEY) || ''; } catch { /* no storage: it is gone after a reload */ }
@@ -23,11 +24,11 @@ tabs.onmessage = ({ data }) => {
   if (waits) heard();
 };
 
-/** @param draw shows the pages, as soon as the token is known */
+/** @param draw shows the page of the address: as soon as the token is known, and whenever the address changes */
 export async function enter(draw) {
   const given = new URLSearchParams(location.search).get('token');
   if (given) {
-    history.replaceState(null, '', '/' + location.hash);
+    history.replaceState(null, '', location.pathname + location.hash);
     keep(given);
   }
   if (!token) {
@@ -35,8 +36,9 @@ export async function enter(draw) {
     await new Promise(told => { heard = told; setTimeout(told, TABS_MILLIS); });
   }
   open = heard = draw;
+  addEventListener('hashchange', event => token && draw(event));
   if (token) draw();
-  else call('overview').catch(() => lock('token')); // It says what it wants.
+  else call('overview').catch(() => token || lock('token')); // It says what it wants.
 }
 
 const field = (label, attributes) => h('label.field', {}, h('span', {}, label), h('input', { autocomplete: 'off', required: true, ...attributes }));
@@ -44,26 +46,30 @@ const field = (label, attributes) => h('label.field', {}, h('span', {}, label), 
 /** @param wants 'user' if the cluster has access control, else 'token' */
 function lock(wants) {
   keep('');
+  if (document.querySelector('main.door')?.dataset.wants === wants) return; // Somebody may be typing there.
   document.title = 'Argosy';
-  document.body.replaceChildren(h('main.door', {}, h('h1', {}, 'Argosy'), ...(wants === 'user' ? forUser() : forToken())));
+  document.body.replaceChildren(h('main.door', { 'data-wants': wants }, h('h1', {}, 'Argosy'), ...(wants === 'user' ? forUser() : forToken())));
 }
 
 function forUser() {
-  const refused = h('p.refused', { role: 'alert' });
+  const refused = h('p.refused', { role: 'alert' }), button = h('button.main', {}, L('Log in', '登录'));
   return [h('p.sentence', {}, L('Log in as a user of the cluster.', '请以集群用户登录。')),
     h('p.more', {}, L('The cluster has access control: you see and change what your user may.', '集群启用了访问控制：您只能查看和修改该用户有权限的内容。')),
     refused, h('form.tools', { onsubmit: async event => {
       event.preventDefault();
       refused.textContent = '';
+      button.disabled = true; // Of two logins at once, one may bring the cookie and the other the key.
       const body = JSON.stringify(Object.fromEntries(new FormData(event.target)));
       try {
-        const answer = await fetch('/api/login', { method: 'POST', body, headers: { 'X-Argosy-Console': 'login' } }), json = await answer.json();
+        const answer = await fetch('api/login', { method: 'POST', body, headers: { 'X-Argosy-Console': 'login' } }), json = await answer.json();
+        if (json.wants) { lock(json.wants); return; }
         if (!answer.ok) { refused.textContent = json.error; return; }
         keep(json.key);
         open();
       } catch { refused.textContent = L('The console does not answer.', '控制台没有应答。'); }
+      finally { button.disabled = false; }
     } }, field(L('User', '用户'), { name: 'user', autocomplete: 'username', autofocus: true }), field(L('Secret', '密钥'), { name: 'secret', type: 'password', autocomplete: 'current-password' }),
-    h('button.main', {}, L('Log in', '登录')))];
+    button)];
 }
 
 export async function leave() {
@@ -84,15 +90,14 @@ function forToken() {
 /** The answer of the console; none if it wants another token or user: then its page is gone. */
 export async function call(path, request) {
   const sent = token;
-  const answer = await fetch('/api/' + path, { ...request, headers: { 'X-Argosy-Console': encodeURIComponent(sent) } });
-  if (answer.status !== 401) {
-    if (sent === token && sent !== accepted) {
-      accepted = sent;
-      tabs.postMessage({ key: sent, isNew: true });
-    }
-    return answer.json();
+  const answer = await fetch('api/' + path, { ...request, headers: { 'X-Argosy-Console': encodeURIComponent(sent) } }), json = await answer.json();
+  // Somebody may have logged in or out meanwhile, here or in another tab. So nothing is waited for between a look at the token and what follows from it.
+  if (answer.status === 401) {
+    if (token && token !== sent) return call(path, request);
+    lock(json.wants);
+  } else if (sent === token && sent !== accepted) {
+    accepted = sent;
+    tabs.postMessage({ key: sent, isNew: true });
   }
-  if (sent !== token) return call(path, request);
-  lock((await answer.json()).wants);
-  return new Promise(() => {});
+  return token ? json : new Promise(() => {});
 }

@@ -1,6 +1,6 @@
 // The frame around the pages: addresses, search, the dialog for actions, and the look at the cluster every few seconds.
 
-import { L, choose, copy, fill, h, isNow, lang, line, name, s, shape, theme } from './parts.js';
+import { L, choose, clocks, copy, fill, h, isNow, lang, line, name, s, shape, theme, zone } from './parts.js';
 import { call, enter, leave } from './door.js';
 import { routes } from './pages.js';
 import './messages.js';
@@ -78,7 +78,7 @@ export function act(action) {
   const code = h('code'), answer = h('pre.answer', { hidden: true, role: 'status' });
   const deed = h('button.main', {}, action.verb);
   let asked = 0, told = 0, runs = false;
-  const tell = text => { answer.textContent = text; answer.hidden = !text; };
+  const tell = text => { answer.textContent = clocks(text); answer.hidden = !text; };
   /** Not before its outcome shows, with the Enter key neither. */
   const ready = () => { deed.disabled = runs || (!!action.dry && told !== asked); };
   async function tryIt() {
@@ -126,7 +126,7 @@ export function act(action) {
       h('div.same', {}, h('p.small', {}, L('The same as a command', '等同于命令')), h('div.command.block', {}, code, copy(() => code.textContent))),
       answer,
       action.undo && h('p.small', {}, action.undo),
-      h('div.buttons', {}, h('button', { type: 'button', onclick: () => dialog.close() }, L('Leave it', '不做')), deed)));
+      h('div.buttons', {}, h('button', { type: 'button', onclick: () => dialog.close() }, L('Cancel', '取消')), deed)));
   document.body.append(dialog);
   dialog.showModal();
   show();
@@ -135,7 +135,7 @@ export function act(action) {
 export const actButton = (text, action, main) => h('button' + (main ? '.main' : ''), { type: 'button', onclick: () => act(action()) }, text);
 
 function note(text) {
-  const told = h('div.told', { role: 'status' }, text);
+  const told = h('div.told', { role: 'status' }, clocks(text));
   document.body.append(told);
   setTimeout(() => told.remove(), 5000);
 }
@@ -214,7 +214,7 @@ function frame(page) {
     h('header.top', {}, h('a.home', { href: '#/' }, sign(), h('b', {}, 'Argosy')), search(), menu),
     nav,
     h('main', { id: 'main', tabindex: '-1' }),
-    h('footer', {}, h('span', {}, L('Times are UTC.  / searches, ↑ ↓ go through a list.', '时间为 UTC。/ 搜索，↑ ↓ 浏览列表。'))),
+    h('footer', {}, h('span', {}, L(`Times are those of this browser: ${zone()}.  / searches, ↑ ↓ go through a list.`, `时间按本浏览器的时区显示：${zone()}。/ 搜索，↑ ↓ 浏览列表。`))),
   ];
 }
 
@@ -234,7 +234,7 @@ async function refresh(focus) {
   let fresh;
   try { fresh = await route(thing, query, page); }
   catch { fresh = routes.silent(); }
-  if (mine !== drawn) return;
+  if (mine !== drawn || document.querySelector('main.door')) return;
   const main = document.querySelector('main'), next = h('main', { id: 'main', tabindex: '-1' }, fresh);
   // A list may come in another order: the focus stays on what it names, not on its place.
   const at = main.contains(document.activeElement) && document.activeElement.getAttribute('href');
@@ -285,4 +285,4 @@ addEventListener('keydown', event => {
     rows[Math.max(0, Math.min(rows.length - 1, at + (event.key === 'ArrowDown' ? 1 : -1)))].focus();
   }
 });
-enter(draw).then(() => addEventListener('hashchange', draw));
+enter(draw);

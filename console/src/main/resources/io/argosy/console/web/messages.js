@@ -1,6 +1,6 @@
 // Single messages: found by topic, key, time and condition; and the whole life of one.
 
-import { L, b, breaks, clock, h, last, n, name, one, option, s, say, state, table } from './parts.js';
+import { L, b, breaks, clock, clocks, h, instant, last, n, name, one, option, s, say, state, table } from './parts.js';
 import { chart } from './charts.js';
 import { actButton, link } from './frame.js';
 import { empty, failure, head, noReader, noTopics, none, page, part, produce, routes, why } from './pages.js';
@@ -14,7 +14,7 @@ function tools(query, topic) {
   const field = (key, label, value, hint) => h('label.field', {}, h('span', {}, label), h('input', { type: 'text', name: key, value, placeholder: hint, spellcheck: 'false', autocomplete: 'off' }));
   return h('form.tools.w12', { 'data-key': 'messages' + query + L('en', 'zh'), onsubmit: event => {
     event.preventDefault();
-    const values = Object.fromEntries([...new FormData(event.target)].map(([key, value]) => [key, value.trim()]).filter(([, value]) => value));
+    const values = Object.fromEntries([...new FormData(event.target)].map(([key, value]) => [key, key === 'from' ? instant(value.trim()) : value.trim()]).filter(([, value]) => value));
     location.hash = values.id ? link('messages', values.id) : link('messages', '', values);
   } },
     field('topic', L('Topic', '主题'), topic, L('all, for a key', '按键查找时可留空')), field('key', L('Key, such as an order number', '键，例如订单号'), query.get('key') || ''), field('from', L('Not older than', '不早于'), query.get('from') || '', '1h'),
@@ -108,7 +108,7 @@ const chinese = {
   ACKNOWLEDGED: e => `${e.group}：已完成`, DEAD_LETTER: e => `${e.group}：成为死信${e.reason ? `，${why(e.reason)}` : ''}`, SENT_BACK: e => `${e.group}：从死信送回 ${e.to.topic}${at(e.to)}`, WENT_BACK: e => `${e.group}：位点回退，再次投递`, PASSED_OVER: e => `${e.group}：已跳过`,
 };
 const safe = e => (e.majorityBy ? `；多数副本在 ${clock(Date.parse(e.majorityBy), true)} 前已写入` : '；多数副本已写入');
-const at = e => (e.queueOffset === undefined ? '' : `（队列 ${e.queueId}，位点 ${n(e.queueOffset)}）`);
+const at = e => (e.queueOffset === undefined ? '' : `（队列 ${e.queueId}，位点 ${e.queueOffset}）`);
 
 const outcomes = {
   UNREAD: () => state('none', L('not read yet', '尚未读取')), IN_WORK: () => state('well', L('in work', '处理中')), COMES_AGAIN: g => state(g.last ? 'wrong' : 'late', g.attempts ? L(`failed ${times(g.attempts)}`, `失败 ${g.attempts} 次`) : L('comes again', '将再次投递')),
@@ -155,7 +155,7 @@ const lifePage = id => page('messages/' + encodeURIComponent(id), null, id, ['ar
           : groups.length ? none(a, 'All consumer groups are done with it.', '所有消费组都已处理。', 'All consumer groups that you may see are done with it.', '您可以查看的消费组都已处理。') : (outside[events.at(-1)?.what] || noReader)(a),
       more: !m.whole && L('Not all of the log could be looked at: steps may be missing.', '未能查找全部日志，可能缺少部分步骤。'),
     }),
-    part(L('What happened', '经过'), 7, h('ol.steps', {}, events.map(e => h('li', {}, h('time', {}, clock(Date.parse(e.at), true)), h('span', {}, breaks(L(said(e).replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, t => clock(Date.parse(t), true)), chinese[e.what]?.(e) || said(e))), newFailure(e, events)))))),
+    part(L('What happened', '经过'), 7, h('ol.steps', {}, events.map(e => h('li', {}, h('time', {}, clock(Date.parse(e.at), true)), h('span', {}, breaks(L(clocks(said(e)), chinese[e.what]?.(e) || said(e))), newFailure(e, events)))))),
     part(L('The message', '消息内容'), 5, h('pre.message', { dir: 'auto' }, m.lacks ? hidden(m) : m.body ?? L('The body is not text.', '内容不是文本。')), h('dl.pairs', {}, pairs.map(([key, value]) => [h('dt', {}, key), h('dd', {}, value)]))),
     groups.length > 0 && part(L('What became of it', '后来怎样'), 12, h('ul.lives', {}, groups.map(g => h('li', {}, h('div.who', {}, name(g.name, link('groups', g.name))), h('div.what', {}, h('div.became', {}, outcome(g), g.topic !== events[0]?.topic && name(g.topic)), failure(g.failure)), attempts(g.name, events, from, to))))),
   ];

@@ -1,7 +1,7 @@
 // The pages. Each begins with how things are, in a sentence; then the command that says the same; then figures.
 
-import { L, b, big, breaks, clock, command, gigabytes, h, last, line, n, name, now, one, option, say, shape, span, state, table } from './parts.js';
-import { bar, histogram, lagChart, spark } from './charts.js';
+import { L, b, big, breaks, clock, clocks, command, gigabytes, h, last, line, n, name, now, one, option, say, shape, span, state, table } from './parts.js';
+import { bar, byHour, histogram, lagChart, spark } from './charts.js';
 import { actButton, ask, link, mark } from './frame.js';
 
 export const routes = {};
@@ -80,7 +80,7 @@ const goneAt = g => (g.state === 'SHRINKS' ? (g.etaSeconds < 864e4 ? clock(now +
 
 const groupColumns = [
   { en: 'Consumer group', zh: '消费组', wide: true }, { en: 'State', zh: '状态' }, { en: 'Unread', zh: '未读', num: true }, { en: 'Oldest unread', zh: '最早未读', num: true, less: true },
-  { en: 'Arrive/s', zh: '到达/秒', num: true, less: true }, { en: 'Taken/s', zh: '消费/秒', num: true, less: true }, { en: 'Caught up at', zh: '追平时间', num: true }, { en: 'Members', zh: '成员', num: true, less: true }, { en: 'Dead letters', zh: '死信', num: true, less: true },
+  { en: 'Arrive/s', zh: '到达/秒', num: true, less: true }, { en: 'Taken/s', zh: '消费/秒', num: true, less: true }, { en: 'Catches up', zh: '追平时间', num: true }, { en: 'Members', zh: '成员', num: true, less: true }, { en: 'Dead letters', zh: '死信', num: true, less: true },
 ];
 const groupRow = g => [name(g.name, link('groups', g.name)), states[g.state](), n(g.lag), !g.lagSeconds || g.lagSeconds < 1 ? '–' : span(g.lagSeconds), rate(g.arriving), rate(g.taking), goneAt(g), n(g.clients), g.deadLetters ? h('a', { href: link('dead', g.name) }, n(g.deadLetters)) : '–'];
 const some = (list, places) => places.map(i => list[i]);
@@ -195,7 +195,7 @@ const topicPage = thing => page('topics/' + encodeURIComponent(thing), null, thi
     ]),
     part(L('Who reads it', '谁在读取'), 12, a.readers.length ? table(some(groupColumns, [0, 1, 2, 3, 5, 6, 7]), a.readers.map(g => some(groupRow(g), [0, 1, 2, 3, 5, 6, 7])), L('Who reads it', '谁在读取')) : h('p', {}, noReader(a), L(' Messages go when their time is over.', '消息到期后删除。')),
       a.readerCount > a.readers.length && h('p.small', {}, L(`${a.readers.length} of ${n(a.readerCount)} groups, the worst first.`, `${n(a.readerCount)} 个消费组中的 ${a.readers.length} 个，问题优先。`))),
-    part(L('Queues', '队列'), 12, table([{ en: 'Queue', zh: '队列' }, { en: 'From offset', zh: '起始位点', num: true, less: true }, { en: 'To offset', zh: '结束位点', num: true }, { en: 'Messages', zh: '消息数', num: true }, { en: 'Share', zh: '占比' }], queues.slice(0, 16).map(q => [`${q.brokerGroup}/${q.queueId}`, n(q.minOffset), n(q.maxOffset), n(q.messages), bar(q.messages / most, n(q.messages))]), L('Queues', '队列')),
+    part(L('Queues', '队列'), 12, table([{ en: 'Queue', zh: '队列' }, { en: 'From offset', zh: '起始位点', num: true, less: true }, { en: 'To offset', zh: '结束位点', num: true }, { en: 'Messages', zh: '消息数', num: true }, { en: 'Share', zh: '占比' }], queues.slice(0, 16).map(q => [`${q.brokerGroup}/${q.queueId}`, String(q.minOffset), String(q.maxOffset), n(q.messages), bar(q.messages / most, n(q.messages))]), L('Queues', '队列')),
       queues.length > 16 && h('p.small', {}, L(`16 of ${queues.length} queues; the command above shows all.`, `${queues.length} 个队列中的 16 个，上面的命令显示全部。`))),
   ];
 });
@@ -219,13 +219,13 @@ const reason = (kind, title, text, acts) => h('li', {}, shape(kind), h('div', {}
 
 /** The rules are the server's (`argosy group explain`): here are their words in Chinese, and what can be done about them on a page. */
 const chinese = {
-  PAUSED: r => [`已暂停到 ${r.until}${r.reason ? '：' + r.reason : ''}。`, ''],
+  PAUSED: r => [`已暂停到 ${clocks(r.until)}${r.reason ? '：' + r.reason : ''}。`, ''],
   NO_CONSUMER: (r, group) => [`没有消费者连接，有 ${n(r.lag)} 条消息在等待。${r.client ? `最后一个 ${r.client} 于 ${clock(Date.parse(r.at))} 离开。` : ''}`, `请启动消费者。如果不再需要该组，请删除：${line(['argosy', 'group', 'delete', ...last(group)])}`],
   GROWS: r => [`到达速度超过消费速度：${n(r.clients)} 个消费者每秒处理 ${rate(r.taking)} 条，每秒到达 ${rate(r.arriving)} 条。`, '请增加消费者，或提高其速度。'],
   FEWER: r => [`最近一小时内有 ${n(r.left)} 个消费者失联，最后一个在 ${clock(Date.parse(r.at))}。剩下的每秒处理 ${rate(r.taking)} 条，每秒到达 ${rate(r.arriving)} 条。`, `请查明 ${r.client} 等为何结束，并恢复到原来的数量。`],
   STANDS: r => [`消费者在线，但没有确认任何消息。它们手上有 ${n(r.inFlight)} 条。`, r.inFlight ? '请查看应用日志。' : '请检查它们的过滤条件。'],
   REFUSED_FILTER: r => [`客户端 ${r.client} 在 ${r.topic} 中收不到消息，过滤条件被拒绝：${r.expression}`, r.next],
-  FAILING: r => [`${r.topic} 的一条消息已失败 ${n(r.attempts)} 次：队列 ${r.queueId}，位点 ${n(r.offset)}。`, '在有序主题中，同一消息组的后续消息都在等待它。argosy dlq move 可以把它移开。'],
+  FAILING: r => [`${r.topic} 的一条消息已失败 ${n(r.attempts)} 次：队列 ${r.queueId}，位点 ${r.offset}。`, '在有序主题中，同一消息组的后续消息都在等待它。argosy dlq move 可以把它移开。'],
   ABSENT_FILTER: r => [`${r.topic} 有 ${n(r.messages)} 条消息在等待目前没有消费者使用的过滤条件：${r.expression}`, '请启动对应的消费者，或删除该过滤条件：argosy group drop-filter'],
   FAILURE: r => [`${r.topic} 有${r.more ? '至少' : ''} ${n(r.messages)} 条消息失败：${r.failure}`, '请排除原因：最后一次投递失败后，消息会成为死信。'],
   STAYS: r => [`已落后，且差距不变：每秒处理与到达均为 ${rate(r.taking)} 条。`, '请增加消费者，直到追平。'],
@@ -234,12 +234,12 @@ const chinese = {
 };
 
 const holds = (group, where, r) => {
-  const told = [r.what, r.next].map(text => text.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, at => clock(Date.parse(at), true)));
+  const told = [r.what, r.next].map(clocks);
   const [what, next] = L(told, chinese[r.code]?.(r, group) || told);
-  return reason(r.kind, breaks(what), next, r.code === 'PAUSED' ? actButton(L('Go on now', '立即恢复'), () => resume(group, where)) : ['FEWER', 'NO_CONSUMER'].includes(r.code) && r.client && h('a.button', { href: link('clients', '', { find: group }) }, L('Who left', '谁离开了')));
+  return reason(r.kind, breaks(what), next, r.code === 'PAUSED' ? actButton(L('Resume now', '立即恢复'), () => resume(group, where)) : ['FEWER', 'NO_CONSUMER'].includes(r.code) && r.client && h('a.button', { href: link('clients', '', { find: group }) }, L('Who left', '谁离开了')));
 };
 
-const resume = (group, where) => ({ where, title: say('Let {g} go on', '恢复 {g}', { g: group }), text: L('Its consumers get messages again within a second.', '消费者会在一秒内重新收到消息。'), command: () => ['argosy', 'group', 'resume', ...last(group)], verb: L('Go on', '恢复'), done: L('It goes on.', '已恢复。') });
+const resume = (group, where) => ({ where, title: say('Resume {g}', '恢复 {g}', { g: group }), text: L('Its consumers get messages again within a second.', '消费者会在一秒内重新收到消息。'), command: () => ['argosy', 'group', 'resume', ...last(group)], verb: L('Resume', '恢复'), done: L('Resumed.', '已恢复。') });
 
 const pause = (group, where) => ({
   where,
@@ -278,7 +278,7 @@ const groupPage = (thing, query) => page('groups/' + encodeURIComponent(thing), 
     : f.state === 'GROWS' ? { seconds: 2400, value: f.lag - net * 2400, text: L(`in 40 min: ${big(f.lag - net * 2400)}`, `40 分钟后：${big(f.lag - net * 2400)}`), kind: 'late' } : null;
   const queues = [...(d.queues || [])].sort((x, y) => y.lag - x.lag), most = Math.max(...queues.map(q => q.lag), 1);
   return [
-    head({ ...title, sentence: sentences[f.state](), acts: [f.state === 'PAUSED' ? actButton(L('Go on', '恢复'), () => resume(thing, f.brokerGroups)) : actButton(L('Pause', '暂停'), () => pause(thing, f.brokerGroups)), f.topics.length > 0 && actButton(L('Go back or ahead', '回退或跳过'), () => move(thing, f.topics, f.brokerGroups))] }),
+    head({ ...title, sentence: sentences[f.state](), acts: [f.state === 'PAUSED' ? actButton(L('Resume', '恢复'), () => resume(thing, f.brokerGroups)) : actButton(L('Pause', '暂停'), () => pause(thing, f.brokerGroups)), f.topics.length > 0 && actButton(L('Go back or ahead', '回退或跳过'), () => move(thing, f.topics, f.brokerGroups))] }),
     a.reasons.length > 0 && part(null, 12, h('div.bar-head', {}, h('h2', {}, L('What holds it up', '是什么拖住了它')), command('argosy', 'group', 'explain', ...last(thing))), h('ol.reasons', {}, a.reasons.map(r => holds(thing, f.brokerGroups, r)))),
     part(null, 12, h('div.bar-head', {}, h('h2', {}, L('Unread', '未读')), h('p.small', {}, L('and what comes at this rate', '及按目前速度的预测')),
       h('div.segments', { role: 'group', 'aria-label': L('Time shown', '时间范围') }, [2, 24].map(each => h('a', { href: link('groups', thing, { hours: each }), 'aria-current': each === hours ? 'true' : null }, L(`${each} h`, `${each} 小时`))))),
@@ -287,7 +287,7 @@ const groupPage = (thing, query) => page('groups/' + encodeURIComponent(thing), 
       [L('Dead letters', '死信'), f.deadLetters ? h('a', { href: link('dead', thing) }, n(f.deadLetters)) : n(f.deadLetters), L(`${d.attempts} ${one(d.attempts, 'attempt', 'attempts')} per message`, `每条最多投递 ${d.attempts} 次`)]]),
     part(L('Members', '成员'), 5, d.clients.length ? table([{ en: 'Client', zh: '客户端', wide: true }, { en: 'Taken/s', zh: '消费/秒', num: true }], d.clients.slice(0, 12).map(c => [name(c, link('clients', '', { find: c })), rate(a.members?.[c])]), L('Members', '成员')) : h('p', {}, L('None.', '没有。')),
       d.clients.length > 12 && h('p.small', {}, h('a', { href: link('clients', '', { find: thing }) }, L(`All ${d.clients.length}`, `全部 ${d.clients.length} 个`)))),
-    part(L('Queues', '队列'), 7, table([{ en: 'Queue', zh: '队列', wide: true }, { en: 'Done below', zh: '已完成至', num: true, less: true }, { en: 'Unread', zh: '未读', num: true }, { en: 'Share', zh: '占比' }], queues.slice(0, 12).map(q => [`${q.topic} ${q.queueId}`, n(q.baseOffset), n(q.lag), bar(q.lag / most, n(q.lag))]), L('Queues', '队列')),
+    part(L('Queues', '队列'), 7, table([{ en: 'Queue', zh: '队列', wide: true }, { en: 'Done below', zh: '已完成至', num: true, less: true }, { en: 'Unread', zh: '未读', num: true }, { en: 'Share', zh: '占比' }], queues.slice(0, 12).map(q => [`${q.topic} ${q.queueId}`, String(q.baseOffset), n(q.lag), bar(q.lag / most, n(q.lag))]), L('Queues', '队列')),
       queues.length > 12 && h('p.small', {}, L(`12 of ${queues.length} queues, those with the most unread.`, `${queues.length} 个队列中未读最多的 12 个。`))),
   ];
 });
@@ -360,10 +360,10 @@ function bodyOf(m) {
 }
 
 routes.timers = () => page('timers', null, L('Delayed', '延时消息'), ['argosy', 'timer', 'histogram', '--per', '1h', '--count', '24'], a => {
-  const counts = (a.hours.counts || []).map(c => ({ from: Date.parse(c.from), messages: c.messages })), next = a.next.items || [];
+  const counts = byHour(a.hours.counts || []).slice(0, 24), later = counts.reduce((rest, c) => rest - c.messages, a.hours.all), next = a.next.items || [];
   return [
     head({ title: L('Delayed messages', '延时消息'), sentence: a.hours.all ? say('{n} {m} for {t} time.', '有 {n} 条消息等待投递。', { n: b(big(a.hours.all)), m: one(a.hours.all, 'message waits', 'messages wait'), t: one(a.hours.all, 'its', 'their') }) : next.length > 0 ? L('These messages wait for their time.', '以下消息等待投递。') : none(a, 'No message waits for its time.', '没有延时消息。', 'No message that you may see waits for its time.', '没有您可以查看的延时消息。'), says: a.hours.all ? ['argosy', 'timer', 'histogram', '--per', '1h', '--count', '24'] : ['argosy', 'produce', 'reminders', '-m', 'call back', '--after', '2h'] }),
-    a.hours.all > 0 && part(L('Due in each hour', '每小时到期数'), 12, histogram(counts, L('Messages due in each of the next 24 hours', '未来 24 小时每小时到期的消息')), a.hours.later > 0 && h('p.small', {}, L(`${n(a.hours.later)} come later.`, `更晚的还有 ${n(a.hours.later)} 条。`))),
+    a.hours.all > 0 && part(L('Due in each hour', '每小时到期数'), 12, histogram(counts, L('Messages due in each of the next 24 hours', '未来 24 小时每小时到期的消息')), later > 0 && h('p.small', {}, L(`${n(later)} come later.`, `更晚的还有 ${n(later)} 条。`))),
     next.length > 0 && part(L('Due next', '即将到期'), 12, table([{ en: 'Message', zh: '消息', wide: true }, { en: 'Due', zh: '到期', num: true }, { en: 'In', zh: '还有', num: true }, { en: 'Topic', zh: '主题' }, { en: '', zh: '', acts: true }], next.map(t => [keyLink(t), clock(Date.parse(t.due), true), span(Math.max(0, Date.parse(t.due) - now) / 1000), h('a', { href: link('topics', t.topic) }, t.topic),
       actButton(L('Recall …', '撤回……'), () => ({ title: say('Recall the message {k}', '撤回消息 {k}', { k: keyOf(t) }), text: [L('No consumer gets it. If it was delivered meanwhile, the answer says so.', '消费者不会收到它。如果已经投递，结果会说明。'), bodyOf(t)], command: () => ['argosy', 'timer', 'recall', ...last(t.recallHandle)], where: [t.brokerGroup], verb: L('Recall it', '撤回'), done: L('Recalled.', '已撤回。') }))]), L('Due next', '即将到期'))),
   ];
@@ -383,7 +383,7 @@ routes.transactions = () => page('transactions', null, L('Transactions', '事务
   return [
     head({ title: L('Transactions', '事务'), says: ['argosy', 'txn', 'list'],
       sentence: parked ? say('{n} {t} for your decision.', '有 {n} 个事务等待你来决定。', { n: count(parked), t: one(parked, 'transaction waits', 'transactions wait') }) : list.length ? say('{n} {t} open, and {end} without you.', '有 {n} 个事务进行中，会自行结束。', { n: count(list.length), t: one(list.length, 'transaction is', 'transactions are'), end: one(list.length, 'ends', 'end') }) : none(a, 'No transaction is open.', '没有进行中的事务。', 'No transaction that you may see is open.', '没有您可以查看的进行中事务。'),
-      more: parked > 0 && L('Their producers were asked as often as they may be, and did not know.', '已多次询问生产者，都没有答案。') }),
+      more: parked > 0 && L('No producer could say how they ended.', '没有生产者能说明它们的结果。') }),
     list.length > 0 && h('div.w12', {}, table([{ en: 'Message', zh: '消息', wide: true }, { en: 'State', zh: '状态' }, { en: 'Topic', zh: '主题' }, { en: 'Age', zh: '已有', num: true }, { en: 'Asked', zh: '已询问', num: true, less: true }, { en: '', zh: '', acts: true }],
       list.map(t => [keyLink(t), t.state === 'parked' ? state('late', L('waits for you', '等待处理')) : state('well', L('open', '进行中')), h('a', { href: link('topics', t.topic) }, t.topic), span(t.ageMillis / 1000), n(t.checks),
         t.state === 'parked' && h('span.pair', {}, actButton(L('Commit …', '提交……'), end(t, true)), actButton(L('Roll back …', '回滚……'), end(t, false)))]), L('Transactions', '事务'))),
@@ -398,7 +398,7 @@ routes.cluster = () => page('cluster', null, L('Cluster', '集群'), ['argosy', 
   const c = a.cluster, groups = c.groups || [], count = c.problems.length;
   return [
     head({ title: L('Cluster', '集群'), says: ['argosy', 'cluster', 'status'], sentence: count ? say('{n} {t} wrong.', '有 {n} 处异常。', { n: b(n(count)), t: one(count, 'thing is', 'things are') }) : c.lacks ? L('You see names and leaders alone.', '您只能看到名称和主节点。') : L('All replicas work.', '所有副本正常。'), more: c.lacks }),
-    (count > 0 || c.notes.length > 0) && h('ol.reasons.w12', {}, c.problems.map(text => h('li', {}, shape('wrong'), h('div', {}, h('p', {}, breaks(text))))), c.notes.map(text => h('li', {}, shape('none'), h('div', {}, h('p', {}, breaks(text)))))),
+    (count > 0 || c.notes.length > 0) && h('ol.reasons.w12', {}, c.problems.map(text => h('li', {}, shape('wrong'), h('div', {}, h('p', {}, breaks(clocks(text)))))), c.notes.map(text => h('li', {}, shape('none'), h('div', {}, h('p', {}, breaks(clocks(text))))))),
     groups.map(g => part(null, 12,
       h('div.bar-head', {}, h('h2', {}, g.name), h('p.small', {}, g.leaderId ? L(`replica ${g.leaderId} leads, term ${g.term}`, `副本 ${g.leaderId} 为主节点，任期 ${g.term}`) : L('no leader', '没有主节点')),
         g.leaderId > 0 && g.replicas.length > 1 && !a.user && actButton(L('Hand over …', '移交……'), () => ({
@@ -407,16 +407,24 @@ routes.cluster = () => page('cluster', null, L('Cluster', '集群'), ['argosy', 
         }))),
       table([{ en: 'Replica', zh: '副本', wide: true }, { en: 'State', zh: '状态' }, { en: 'Log up to', zh: '日志至', num: true }, { en: 'Lacks entries', zh: '缺少条目', num: true, less: true }, { en: 'Log', zh: '日志', num: true }, { en: 'Disk', zh: '磁盘' }, { en: 'Version', zh: '版本', less: true }],
         g.replicas.map(r => [h('span.replica', {}, h('b', {}, `${g.name}/${r.replicaId}`), h('small', {}, r.clientAddress)), r.problem ? state('wrong', L('no answer', '无应答')) : (roles[r.role] || (() => (r.role === '?' ? state('none', L('not known', '未知')) : state('late', r.role))))(),
-          r.lastIndex === undefined ? '–' : n(r.lastIndex), r.appliedIndex === undefined ? '–' : n(Math.max(0, Math.max(...g.replicas.map(x => x.commitIndex || 0)) - r.appliedIndex)), r.logBytes === undefined ? '–' : r.logBytes < 1e9 ? `${n(r.logBytes / 1e6)} MB` : gigabytes(r.logBytes), r.disk === undefined ? '–' : r.disk === 'OK' ? L('well', '正常') : state('wrong', r.disk), r.argosy || '–']), g.name))),
+          r.lastIndex === undefined ? '–' : n(r.lastIndex), r.appliedIndex === undefined ? '–' : n(Math.max(0, Math.max(...g.replicas.map(x => x.commitIndex || 0)) - r.appliedIndex)), r.logBytes === undefined ? '–' : r.logBytes < 1e9 ? `${n(r.logBytes / 1e6)} MB` : gigabytes(r.logBytes), r.disk === undefined ? '–' : r.disk === 'OK' ? L('OK', '正常') : state('wrong', r.disk), r.argosy || '–']), g.name))),
   ];
 });
 
 // ---------------------------------------------------------------- clients
 
+const does = c => (c.group ? h('span.does', {}, L('reads as ', '消费组 '), name(c.group, link('groups', c.group)))
+  : c.topics.length ? h('span.does', {}, L('sends to ', '发送到 '), name(c.topics.slice(0, 3).join(', '))) : c.type === 'producer' ? L('sends', '发送') : '–');
+
+/** Argosy's own client has its name in its version. */
+const program = c => (c.clientVersion.startsWith('argosy-client/') ? c.clientVersion.replace('argosy-client/', 'Argosy ') : `${c.language} ${c.clientVersion}`);
+
+const origin = c => [program(c), c.address && L('from ', '来自 ') + c.address, c.replica && L('at replica ', '连接副本 ') + `${c.brokerGroup}/${c.replica}`].filter(Boolean).join(L(', ', '，'));
+
 routes.clients = (thing, query) => page('clients', query, L('Clients', '客户端'), ['argosy', 'client', 'list'], a => [
   head({ title: L('Clients', '客户端'), says: ['argosy', 'client', 'list'], sentence: a.connected ? say('{n} {c} connected.', '有 {n} 个客户端在线。', { n: b(n(a.connected)), c: one(a.connected, 'client is', 'clients are') }) : none(a, 'No client is connected.', '没有客户端在线。', 'No client that you may see is connected.', '没有您可以查看的在线客户端。') }),
   h('form.tools.w12', { 'data-key': 'clients' + query + L('en', 'zh'), onsubmit: event => { event.preventDefault(); location.hash = link('clients', '', { find: new FormData(event.target).get('find') }); } }, h('label.field', {}, h('span', {}, L('Part of a client id, or a consumer group', '客户端 id 包含，或消费组')), h('input', { type: 'search', name: 'find', value: query.get('find') || '' }))),
-  a.items.length > 0 && h('div.w12', {}, table([{ en: 'Client', zh: '客户端', wide: true }, { en: 'State', zh: '状态' }, { en: 'What it does', zh: '用途' }, { en: 'Taken/s', zh: '消费/秒', num: true, less: true }, { en: 'Program', zh: '程序', less: true }, { en: 'From', zh: '来自', less: true }, { en: 'At replica', zh: '所连副本', less: true }, { en: 'Last heard', zh: '最后心跳', num: true }],
-    a.items.map(c => [name(c.name), c.leftAt ? state(c.left === 'silence' ? 'wrong' : 'rest', c.left === 'silence' ? L('fell silent', '突然失联') : L('said goodbye', '正常离开'), ' ', clock(Date.parse(c.leftAt))) : state('well', L('connected', '在线')), c.group ? [L('reads as ', '消费组 '), h('a', { href: link('groups', c.group) }, c.group)] : c.topics.length ? [L('sends to ', '发送到 '), c.topics.slice(0, 3).join(', ')] : c.type === 'producer' ? L('sends', '发送') : '–', c.leftAt ? '–' : rate(c.takenPerSecond), `${c.language} ${c.clientVersion.replace(/^.*\//, '')}`, c.address || '–', c.replica ? `${c.brokerGroup}/${c.replica}` : '–', clock(Date.parse(c.lastHeard), true)]), L('Clients', '客户端'))),
+  a.items.length > 0 && h('div.w12', {}, table([{ en: 'Client', zh: '客户端', wide: true }, { en: 'State', zh: '状态' }, { en: 'What it does', zh: '用途', wide: true }, { en: 'Taken/s', zh: '消费/秒', num: true, less: true }, { en: 'Last heard', zh: '最后心跳', num: true }],
+    a.items.map(c => [[name(c.name), h('small.below', {}, origin(c))], c.leftAt ? state(c.left === 'silence' ? 'wrong' : 'rest', c.left === 'silence' ? L('fell silent', '突然失联') : L('said goodbye', '正常离开'), ' ', clock(Date.parse(c.leftAt))) : state('well', L('connected', '在线')), does(c), c.leftAt ? '–' : rate(c.takenPerSecond), clock(Date.parse(c.lastHeard), true)]), L('Clients', '客户端'))),
   a.all > a.items.length && listing('clients', query, a).pager(),
 ]);

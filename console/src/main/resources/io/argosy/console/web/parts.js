@@ -71,11 +71,12 @@ export function say(en, zh, parts = {}) {
 export const one = (count, single, several) => (count === 1 ? single : several);
 export const b = (...text) => h('b', {}, ...text);
 
-/** A name from data. Its end stays visible when room is short: that is where long names differ. */
+/** A name from data. Its end stays visible when room is short: that is where long names differ. Copied, it is the name. */
 export function name(text, href) {
-  const cut = text.length > 28 ? text.length - 12 : text.length;
-  const inner = [h('span.head', {}, text.slice(0, cut)), cut < text.length && h('span.tail', {}, text.slice(cut))];
-  return href ? h('a.name', { href, title: cut < text.length ? text : null }, inner) : h('span.name', { title: cut < text.length ? text : null }, inner);
+  const letters = [...text], long = letters.length > 28;
+  const cut = letters.length - (/[^\x20-\x7e]/.test(letters.slice(-12).join('')) ? 6 : 12); // Those of other scripts are twice as wide.
+  return h((href ? 'a' : 'span') + '.name' + (long ? '.cut' : ''), { href, title: text },
+    long ? [h('span.head', {}, letters.slice(0, cut).join('')), h('span.tail', {}, letters.slice(cut).join(''))] : text);
 }
 
 /** Text that may break after a comma or a bracket; copied, it is what was stored. */
@@ -107,19 +108,49 @@ export function span(seconds) {
   return L(`${days} ${one(days, 'day', 'days')}`, `${days} 天`);
 }
 
-const two = value => String(Math.floor(value)).padStart(2, '0');
+export const gigabytes = bytes => `${n(bytes / 1e9)} GB`;
 
-/** 14:20, and with the day in front if it is another one. */
+// ---------------------------------------------------------------- times, shown and typed in the zone of the reader
+
+const two = value => String(Math.floor(value)).padStart(2, '0');
+const day = at => `${two(at.getMonth() + 1)}-${two(at.getDate())}`;
+const hour = (at, withSeconds) => `${two(at.getHours())}:${two(at.getMinutes())}${withSeconds ? ':' + two(at.getSeconds()) : ''}`;
+
+/** How far the reader's clock is ahead of UTC at that time. */
+export const aheadMillis = millis => -new Date(millis).getTimezoneOffset() * 6e4;
+
+function offset(millis) {
+  const minutes = aheadMillis(millis) / 6e4;
+  return `${minutes < 0 ? '-' : '+'}${two(Math.abs(minutes) / 60)}:${two(Math.abs(minutes) % 60)}`;
+}
+
+/** Europe/Berlin, UTC+01:00 */
+export const zone = () => [...new Set([Intl.DateTimeFormat().resolvedOptions().timeZone, 'UTC' + (aheadMillis(now) ? offset(now) : '')])].filter(Boolean).join(', ');
+
+/** 14:20, with the day before it if that is another one, and so with the year. */
 export function clock(millis, withSeconds = false) {
-  const at = new Date(millis);
-  const time = `${two(at.getUTCHours())}:${two(at.getUTCMinutes())}${withSeconds ? ':' + two(at.getUTCSeconds()) : ''}`;
-  return Math.floor(millis / 864e5) === Math.floor(now / 864e5) ? time : `${two(at.getUTCMonth() + 1)}-${two(at.getUTCDate())} ${time}`;
+  const at = new Date(millis), today = new Date(now);
+  const date = at.getFullYear() !== today.getFullYear() ? `${at.getFullYear()}-${day(at)} ` : day(at) !== day(today) ? `${day(at)} ` : '';
+  return date + hour(at, withSeconds);
 }
 
 /** For an axis: the time, and at midnight the day. */
-export const tick = at => (at % 864e5 ? `${two(new Date(at).getUTCHours())}:${two(new Date(at).getUTCMinutes())}` : `${two(new Date(at).getUTCMonth() + 1)}-${two(new Date(at).getUTCDate())}`);
+export const tick = millis => (hour(new Date(millis)) === '00:00' ? day(new Date(millis)) : hour(new Date(millis)));
 
-export const gigabytes = bytes => `${n(bytes / 1e9)} GB`;
+/** A text of a command, with its times as pages show them. The value of an option stays as it is. */
+export const clocks = text => text.replace(/(?<!--[\w-]+[ =])\b\d{4}-\d\d-\d\dT[\d:.]+Z/g, at => clock(Date.parse(at), true));
+
+/** The opposite of `clock`: a time that somebody typed, with its zone, so that it is the same for each server and terminal. Other text stays, such as 1h. */
+export function instant(text) {
+  const today = new Date(now), back = ['today', 'yesterday'].indexOf(text);
+  const typed = back >= 0 ? [] : text && /^(?:(?:(\d{4})-)?(\d\d)-(\d\d)(?:[ T]+|$))?(?:(\d\d?):(\d\d)(?::(\d\d)(\.\d+)?)?)?$/.exec(text);
+  if (!typed) return text;
+  const [, year = today.getFullYear(), month = today.getMonth() + 1, date = today.getDate(), hours = 0, minutes = 0, seconds = 0, fraction = ''] = typed;
+  // The command says what is wrong with 02-30 or 25:00.
+  if (new Date(year, month - 1, date).getMonth() !== month - 1 || hours > 23 || minutes > 59 || seconds > 59) return text;
+  const at = new Date(year, month - 1, date - Math.max(0, back), hours, minutes, seconds);
+  return `${at.getFullYear()}-${day(at)}T${hour(at, true)}${fraction}${offset(at)}`;
+}
 
 // ---------------------------------------------------------------- how something is: a shape, a word, then a colour
 
@@ -173,12 +204,12 @@ export const command = (...words) => h('p.command', {}, h('code', {}, line(words
 
 /**
  * columns: { en, zh, num, less, wide, long, acts }. A row is a list of cells. Where room is short `less` ones are left out. On a phone a row of
- * four or more is its name and below it the figures, three to a line; where one line is enough, the titles stand once, above.
+ * four or more, or with a `long` one, is its name and below it the figures, three to a line; where one line is enough, the titles stand once, above.
  */
 export function table(columns, rows, label) {
   const title = c => L(c.en, c.zh), shown = columns.slice(1).filter(c => !c.less && !c.wide && !c.long && !c.acts);
   const kind = c => (c.num ? '.num' : '') + (c.less ? '.less' : '') + (c.wide || c.long ? '.wide' : '') + (c.long ? '.long' : '') + (c.acts ? '.deeds' : '') + (shown.indexOf(c) % 3 === 0 ? '.first' : '');
-  return h('div.scroll', {}, h('table' + (columns.length < 5 ? '.few' : '') + (columns.length > 3 ? '.broad' : '') + (shown.length <= 3 ? '.brief' : '') + (shown.length === 1 && !columns.some(c => c.acts) ? '.single' : ''), { role: 'table', 'aria-label': label },
+  return h('div.scroll', {}, h('table' + (columns.length < 5 ? '.few' : '') + (columns.length > 3 || columns.some(c => c.long) ? '.broad' : '') + (shown.length <= 3 ? '.brief' : '') + (shown.length === 1 && !columns.some(c => c.acts) ? '.single' : ''), { role: 'table', 'aria-label': label },
     h('thead', { role: 'rowgroup' }, h('tr', { role: 'row' }, columns.map(c => h('th' + kind(c), { role: 'columnheader', scope: 'col' }, title(c))))),
     h('tbody', { role: 'rowgroup' }, rows.map(row => h('tr', { role: 'row' }, row.map((cell, i) =>
       h('td' + kind(columns[i]), { role: 'cell', 'data-title': i ? title(columns[i]) : null }, cell)))))));
