@@ -2,6 +2,7 @@ package io.argosy.client.internal;
 
 import io.argosy.wire.grpc.HostChannels;
 import io.argosy.wire.tls.PemFiles;
+import io.argosy.wire.tls.PemText;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
@@ -11,6 +12,7 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -44,8 +46,9 @@ final class NettyDialer implements Dialer {
             if (settings.anyCertificate()) {
                 ssl.trustManager(InsecureTrustManagerFactory.INSTANCE);
                 ssl.endpointIdentificationAlgorithm(null);
-            } else {
-                settings.trustedCertificates().ifPresent(file -> ssl.trustManager(file.toFile()));
+            } else if (settings.trustedCertificates().isPresent()) {
+                Path file = settings.trustedCertificates().get();
+                ssl.trustManager(PemText.certificates(file, PemFiles.text(file)));
             }
             if (settings.certificate().isPresent()) {
                 PemFiles.Content own = settings.certificate().get().read();

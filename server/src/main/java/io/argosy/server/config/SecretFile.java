@@ -2,6 +2,7 @@ package io.argosy.server.config;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributeView;
@@ -9,6 +10,7 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.zip.Deflater;
 
 /**
@@ -25,6 +27,10 @@ public record SecretFile(Path file, Map<String, String> environment) {
 
     /** As many as a secret must have at least, without those that repeat others. */
     private static final int BYTES_MIN = 16;
+
+    /** The marks of UTF-8, and of UTF-16 before ASCII. */
+    private static final Pattern MARKED =
+            Pattern.compile("\\xEF\\xBB\\xBF|\\xFF\\xFE(.\\x00){4}|\\xFE\\xFF(\\x00.){4}");
 
     /** In a container there are no other users, and its engine decides who may read files that it brings. */
     public Optional<String> mistake() {
@@ -56,13 +62,19 @@ public record SecretFile(Path file, Map<String, String> environment) {
         return view != null && view.readAttributes().permissions().contains(what);
     }
 
-    /** That it is easy to guess. */
+    /** That it is easy to guess, or counts twice. */
     public Optional<String> warning() {
         byte[] secret;
         try {
             secret = Files.readAllBytes(file);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot read " + file, e);
+        }
+        if (MARKED.matcher(new String(secret, StandardCharsets.ISO_8859_1)).lookingAt()) {
+            return Optional.of(
+                    file + " begins with a byte order mark, and so holds two cluster secrets: one with the mark,"
+                            + " which older programs read, and one without. Run 'argosy cluster rekey --end' with it, then save it as"
+                            + " plain text");
         }
         Deflater shortener = new Deflater(Deflater.BEST_COMPRESSION, true);
         try {

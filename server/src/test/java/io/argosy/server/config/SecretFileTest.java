@@ -41,6 +41,12 @@ class SecretFileTest {
     }
 
     @Test
+    void aByteOrderMarkIsNamed() throws Exception {
+        assertThat(file("\uFEFFb7ad6b7169203331").warning())
+                .hasValueSatisfying(text -> assertThat(text).contains("byte order mark"));
+    }
+
+    @Test
     void aSecretThatRepeatsItselfIsWeak() throws Exception {
         for (String weak : new String[] {"aaaaaaaaaaaaaaaa\n", "secretsecretsecretsecret", "f".repeat(64)}) {
             assertThat(file(weak).warning()).as(weak).isPresent();

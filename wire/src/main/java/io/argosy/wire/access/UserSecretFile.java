@@ -1,7 +1,7 @@
 package io.argosy.wire.access;
 
+import io.argosy.wire.text.SavedText;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -16,7 +16,7 @@ public final class UserSecretFile {
 
     /** Without white space at its end; empty if there is nothing in the file. */
     public static String read(Path file) throws IOException {
-        String text = Files.readString(file).stripTrailing();
+        String text = SavedText.read(file).stripTrailing();
         Matcher printed = PRINTED.matcher(text);
         if (!printed.find()) {
             return text;

@@ -1,6 +1,7 @@
 package io.argosy.wire.auth;
 
 import com.google.protobuf.ByteString;
+import io.argosy.wire.text.SavedText;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -13,6 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.slf4j.Logger;
@@ -63,24 +65,42 @@ public final class ClusterSecret {
         return new ClusterSecret(Optional.of(file), read(file));
     }
 
+    /**
+     * A file with a byte order mark, or in UTF-16, has the secret that people see in it. Its very bytes count too, as the oldest secret: older
+     * programs know only those, and may have locked the secrets of users with them.
+     */
     private static List<SecretKeySpec> read(Path file) throws IOException {
-        String[] secrets = Files.readString(file, StandardCharsets.ISO_8859_1).split(BETWEEN, -1);
+        byte[] saved = Files.readAllBytes(file);
+        List<SecretKeySpec> asSaved = parse(file, saved);
+        byte[] plain = SavedText.plain(saved);
+        if (plain.length == saved.length || withoutSpaceAtEnd(plain).length < BYTES_MIN) {
+            return asSaved;
+        }
+        return Stream.concat(Stream.of(asSaved.get(0)), parse(file, plain).stream())
+                .toList();
+    }
+
+    private static List<SecretKeySpec> parse(Path file, byte[] content) {
+        String[] secrets = new String(content, StandardCharsets.ISO_8859_1).split(BETWEEN, -1);
         if (secrets.length > SECRETS_MAX) {
             throw new IllegalArgumentException(file + " has " + secrets.length + " cluster secrets, at most "
                     + SECRETS_MAX + " can be in use: the one of before, a line with ---, and the new one");
         }
         List<SecretKeySpec> keys = new ArrayList<>();
         for (String secret : secrets) {
-            byte[] bytes = secret.getBytes(StandardCharsets.ISO_8859_1);
-            int length = bytes.length;
-            while (length > 0 && Character.isWhitespace(bytes[length - 1])) {
-                length--;
-            }
             keys.add(key(
-                    Arrays.copyOf(bytes, length),
+                    withoutSpaceAtEnd(secret.getBytes(StandardCharsets.ISO_8859_1)),
                     (keys.isEmpty() ? "cluster secret in " : "second cluster secret in ") + file));
         }
         return List.copyOf(keys);
+    }
+
+    private static byte[] withoutSpaceAtEnd(byte[] bytes) {
+        int length = bytes.length;
+        while (length > 0 && Character.isWhitespace(bytes[length - 1])) {
+            length--;
+        }
+        return Arrays.copyOf(bytes, length);
     }
 
     private static SecretKeySpec key(byte[] bytes, String what) {
@@ -128,7 +148,7 @@ public final class ClusterSecret {
         return new ClusterSecret(Optional.empty(), List.of(now.get(now.size() - 1)));
     }
 
-    /** How many there are: two while it is being changed. */
+    /** How many there are: two while it is being changed, and one more if its file has a byte order mark. */
     public int count() {
         return keys.size();
     }

@@ -144,7 +144,8 @@ public final class PeerProver {
         AuthFinishRequest finish = AuthFinishRequest.newBuilder()
                 // The one that the server is known to have comes first: older ones read no other.
                 .setClientProof(proofs.remove(common))
-                .addAllMoreClientProofs(proofs)
+                // Servers take two at most; the newest stays when the others go.
+                .addAllMoreClientProofs(proofs.subList(Math.max(0, proofs.size() - 1), proofs.size()))
                 .build();
         OneAnswer<AuthFinishResponse> finished = new OneAnswer<>();
         ClientCalls.asyncUnaryCall(channel.newCall(PeerAuthGrpc.getFinishMethod(), options), finish, finished);

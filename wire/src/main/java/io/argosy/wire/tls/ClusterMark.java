@@ -27,9 +27,11 @@ final class ClusterMark {
 
     private static final String ALGORITHM = "HmacSHA256";
 
-    /** One for each key. Of the arc for UUIDs, which need no registration (ITU-T X.667). */
-    private static final List<String> EXTENSIONS =
-            List.of("2.25.70934215821370920908657397692670479290", "2.25.70934215821370920908657397692670479291");
+    /** One for each key, of which a secret file with a byte order mark has up to three. Of the arc for UUIDs, which need no registration (ITU-T X.667). */
+    private static final List<String> EXTENSIONS = List.of(
+            "2.25.70934215821370920908657397692670479290",
+            "2.25.70934215821370920908657397692670479291",
+            "2.25.70934215821370920908657397692670479292");
 
     /** Any time will do. */
     private static final Instant MADE = Instant.parse("2026-01-01T00:00:00Z");

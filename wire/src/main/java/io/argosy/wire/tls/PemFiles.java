@@ -1,5 +1,6 @@
 package io.argosy.wire.tls;
 
+import io.argosy.wire.text.SavedText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -55,6 +56,6 @@ public record PemFiles(Path certificateChain, Path key) {
 
     /** Text between keys and certificates may be in any encoding. */
     public static String text(Path file) throws IOException {
-        return Files.readString(file, StandardCharsets.ISO_8859_1);
+        return new String(SavedText.plain(Files.readAllBytes(file)), StandardCharsets.ISO_8859_1);
     }
 }

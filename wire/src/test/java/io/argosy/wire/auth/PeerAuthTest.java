@@ -197,6 +197,24 @@ class PeerAuthTest {
     }
 
     @Test
+    void aFileWithAByteOrderMarkOpensServersWithAnyOfItsSecrets(@TempDir Path folder) throws IOException {
+        String one = "the secret of before, long enough";
+        String next = "the next secret, long enough";
+        PeerProver marked = prover(
+                ClusterSecret.load(Files.writeString(folder.resolve("both"), "\uFEFF" + one + "\n---\n" + next)));
+
+        for (String known : new String[] {"\uFEFF" + one, one, next}) {
+            close();
+            server = start(secret(known));
+            channel =
+                    marked.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort()), 1 << 20);
+            marked.prove(channel).join();
+
+            assertThat(principal()).isEqualTo("g1/2");
+        }
+    }
+
+    @Test
     void aSecretIsLongEnoughAndNeverShown(@TempDir Path folder) throws IOException {
         Path file = Files.writeString(folder.resolve("secret"), "0123456789abcdef\n");
 

@@ -1,0 +1,60 @@
+package io.argosy.wire.text;
+
+import static java.nio.charset.StandardCharsets.UTF_16BE;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/** What a person sees in a file: Notepad puts a byte order mark before it, and PowerShell writes UTF-16. */
+public final class SavedText {
+
+    private static final String MARK = "\uFEFF";
+    private static final byte[] UTF_8_MARK = MARK.getBytes(UTF_8);
+
+    private SavedText() {}
+
+    /** @throws IOException also if it is no text, with the reason */
+    public static String read(Path file) throws IOException {
+        return decoded(plain(Files.readAllBytes(file)), UTF_8)
+                .filter(text -> text.indexOf(0) < 0)
+                .orElseThrow(() -> new IOException("it is no text in UTF-8; save it again in that encoding"));
+    }
+
+    /** As UTF-8 without a mark. Bytes of another encoding, or of none, stay as they are. */
+    public static byte[] plain(byte[] saved) {
+        int mark = UTF_8_MARK.length;
+        if (saved.length >= mark && Arrays.equals(saved, 0, mark, UTF_8_MARK, 0, mark)) {
+            return Arrays.copyOfRange(saved, mark, saved.length);
+        }
+        for (Charset order : List.of(UTF_16LE, UTF_16BE)) {
+            Optional<String> text = decoded(saved, order).filter(SavedText::isMeant);
+            if (text.isPresent()) {
+                return text.get().replaceFirst("^" + MARK, "").getBytes(UTF_8);
+            }
+        }
+        return saved;
+    }
+
+    /** Nearly all bytes can be read as UTF-16, random ones too, and those may begin like a mark. Secrets and keys are mostly ASCII. */
+    private static boolean isMeant(String text) {
+        return 2 * text.chars().filter(c -> c > 0 && c < 0x80).count() > text.length();
+    }
+
+    private static Optional<String> decoded(byte[] bytes, Charset charset) {
+        try {
+            return Optional.of(
+                    charset.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
+        } catch (CharacterCodingException other) {
+            return Optional.empty();
+        }
+    }
+}
