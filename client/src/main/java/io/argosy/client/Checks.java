@@ -1,11 +1,31 @@
 package io.argosy.client;
 
+import io.argosy.proto.v2.Code;
+import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
+import java.util.Optional;
 
-/** Options within their range. */
+/** Options within their range, and legal names. */
 final class Checks {
 
     private Checks() {}
+
+    /** Refuses as each server would: what asks in the background could only log that, again and again. */
+    static String topic(String name) {
+        return legal(name, ResourceNames.topicProblem(name), Code.ILLEGAL_TOPIC);
+    }
+
+    /** As {@link #topic}. */
+    static String group(String name) {
+        return legal(name, ResourceNames.groupProblem(name), Code.ILLEGAL_CONSUMER_GROUP);
+    }
+
+    private static String legal(String name, Optional<String> problem, Code code) {
+        if (problem.isPresent()) {
+            throw new ArgosyException.Refused("'" + name + "' is no legal name: " + problem.get(), code.getNumber());
+        }
+        return name;
+    }
 
     static Duration positive(Duration value, String name) {
         if (value.isNegative() || value.isZero()) {

@@ -483,6 +483,7 @@ public final class Producer implements AutoCloseable {
         public Builder transactionChecker(TransactionChecker answers, String... topics) {
             checker = Optional.of(answers);
             checkedTopics = Set.of(topics);
+            checkedTopics.forEach(Checks::topic);
             return this;
         }
 

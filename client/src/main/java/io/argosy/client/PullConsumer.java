@@ -108,7 +108,7 @@ public final class PullConsumer implements AutoCloseable {
                 && assigned().stream().anyMatch(queue -> queue.topic().equals(topic))) {
             throw new IllegalStateException("queues of topic " + topic + " are assigned: unassign them first");
         }
-        return shared.subscribe(topic);
+        return shared.subscribe(Checks.topic(topic));
     }
 
     /** Leaves the queues of the topic to the others of the group; commits like {@link #close}. */

@@ -387,15 +387,16 @@ public final class PushConsumer implements AutoCloseable {
 
         Builder(ArgosyClient client, String group) {
             this.client = client;
-            this.group = group;
+            this.group = Checks.group(group);
         }
 
         public Builder subscribe(String topic) {
             return subscribe(topic, Filter.ALL);
         }
 
+        /** @throws ArgosyException.Refused if no topic can have that name */
         public Builder subscribe(String topic, Filter filter) {
-            topics.put(topic, filter);
+            topics.put(Checks.topic(topic), filter);
             return this;
         }
 

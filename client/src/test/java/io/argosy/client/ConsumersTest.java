@@ -69,6 +69,25 @@ final class ConsumersTest {
     }
 
     @Test
+    void aNameThatNoServerTakesIsRefusedWhereItIsGiven() {
+        try (PullConsumer pulling = client.pullConsumer("g").build()) {
+            List<java.util.function.Consumer<String>> places = List.of(
+                    name -> client.pushConsumer("g").subscribe(name),
+                    name -> client.simpleConsumer("g").subscribe(name),
+                    pulling::subscribe,
+                    name -> client.producer().transactionChecker(message -> TransactionDecision.UNKNOWN, name),
+                    client::pushConsumer,
+                    client::simpleConsumer);
+
+            for (java.util.function.Consumer<String> place : places) {
+                assertThatThrownBy(() -> place.accept("orders.created"))
+                        .isInstanceOf(ArgosyException.Refused.class)
+                        .hasMessageContainingAll("'orders.created'", "character 7 is '.'");
+            }
+        }
+    }
+
+    @Test
     void receivingNothingReturnsAnEmptyListInTime() {
         try (SimpleConsumer consumer = client.simpleConsumer("g")
                 .subscribe("t")

@@ -1,5 +1,6 @@
 package io.argosy.wire.name;
 
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
@@ -86,11 +87,22 @@ public final class ResourceNames {
         }
         for (int i = 0; i < name.length(); i++) {
             if (!legal(name.charAt(i))) {
-                return Optional.of(what + " may have letters, digits, '_', '-', '%' and '|'; character " + (i + 1)
-                        + " is another");
+                return Optional.of(what + " may have letters from A to Z, digits, '_', '-', '%' and '|'; character "
+                        + (i + 1) + " is " + shown(name.codePointAt(i)));
             }
         }
         return Optional.empty();
+    }
+
+    /** By its number if it cannot be seen, or may look like a legal one. */
+    private static String shown(int character) {
+        String number = String.format(Locale.ROOT, "U+%04X", character);
+        if (character >= ' ' && character <= '~') {
+            return character == ' ' ? "a space" : "'" + Character.toString(character) + "'";
+        }
+        return Character.isLetterOrDigit(character)
+                ? "'" + Character.toString(character) + "' (" + number + ")"
+                : number;
     }
 
     private static boolean legal(char c) {

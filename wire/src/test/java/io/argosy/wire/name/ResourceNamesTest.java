@@ -2,6 +2,7 @@ package io.argosy.wire.name;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -26,6 +27,21 @@ final class ResourceNamesTest {
     @ValueSource(strings = {"TBW102", "SCHEDULE_TOPIC_XXXX", "rmq_sys_x", "RMQ_SYS_TRACE_TOPIC", "BenchmarkTest"})
     void systemTopicsAreReserved(String name) {
         assertThat(ResourceNames.topicProblem(name)).isPresent();
+    }
+
+    @Test
+    void theWrongCharacterIsNamed() {
+        Map.of(
+                        "orders.created", "7 is '.'",
+                        "orders ", "7 is a space",
+                        "gr\u00FCn", "3 is '\u00FC' (U+00FC)",
+                        "a\u001B[2J", "2 is U+001B",
+                        "\uFEFForders", "1 is U+FEFF",
+                        "a\uD83D\uDE00", "2 is U+1F600")
+                .forEach((name, told) -> {
+                    assertThat(ResourceNames.topicProblem(name).orElseThrow()).endsWith("character " + told);
+                    assertThat(ResourceNames.groupProblem(name).orElseThrow()).endsWith("character " + told);
+                });
     }
 
     @Test
