@@ -110,15 +110,22 @@ sealed interface SqlNode {
         return first == Unknown.UNKNOWN || second == Unknown.UNKNOWN ? Unknown.UNKNOWN : (Object) !decisive;
     }
 
+    record IsNull(SqlNode operand) implements SqlNode {
+        @Override
+        public Object evaluate(Properties message) {
+            return operand.evaluate(message) == Unknown.UNKNOWN;
+        }
+    }
+
+    /** Means the same with its sides exchanged, which it does not on the official server. */
     record Equal(SqlNode left, SqlNode right) implements SqlNode {
         @Override
         public Object evaluate(Properties message) {
             Object first = left.evaluate(message);
             Object second = right.evaluate(message);
-            if (first == Unknown.UNKNOWN && second != Unknown.UNKNOWN) {
-                return first;
-            } else if (first == Unknown.UNKNOWN || second == Unknown.UNKNOWN) {
-                return first == second;
+            if (first == Unknown.UNKNOWN || second == Unknown.UNKNOWN) {
+                // Two that are both missing are equal, as on the official server.
+                return first == second ? (Object) true : Unknown.UNKNOWN;
             }
             Optional<Integer> comparison = compare(first, second);
             return comparison.isPresent() ? (Object) (comparison.get() == 0) : Unknown.UNKNOWN;
@@ -201,18 +208,16 @@ sealed interface SqlNode {
         if (left instanceof String text && right instanceof String other) {
             return Optional.of(text.compareTo(other));
         }
-        if (right instanceof Boolean truth) {
-            return Optional.of(
-                    left instanceof Boolean other
-                            ? other.compareTo(truth)
-                            : left instanceof String text
-                                    ? Boolean.valueOf(text).compareTo(truth)
-                                    : -1);
-        }
-        if (left instanceof Boolean) {
-            return right instanceof String ? Optional.empty() : Optional.of(-1);
+        if (left instanceof Boolean || right instanceof Boolean) {
+            // They have no order: only whether they are equal is asked.
+            return Optional.of(asTruth(left).equals(asTruth(right)) ? 0 : 1);
         }
         return compareNumbers(left, right);
+    }
+
+    /** A number stays one, and is neither true nor false. */
+    private static Object asTruth(Object value) {
+        return value instanceof String text ? Boolean.valueOf(text) : value;
     }
 
     private static Optional<Integer> compareNumbers(Object left, Object right) {

@@ -76,7 +76,7 @@ final class SqlParser {
             } else if (accept("IS")) {
                 boolean negated = accept("NOT");
                 expect("NULL");
-                SqlNode isNull = node(new SqlNode.Equal(left, new SqlNode.Constant(SqlNode.Unknown.UNKNOWN)));
+                SqlNode isNull = node(new SqlNode.IsNull(left));
                 left = negated ? node(new SqlNode.Not(isNull)) : isNull;
             } else {
                 return left;
@@ -89,12 +89,6 @@ final class SqlParser {
             if (side instanceof SqlNode.Constant constant && constant.value() == SqlNode.Unknown.UNKNOWN) {
                 throw illegal("NULL equals nothing: write IS NULL or IS NOT NULL");
             }
-        }
-        if (left instanceof SqlNode.Constant first
-                && right instanceof SqlNode.Constant second
-                && first.value() instanceof Boolean
-                && !(second.value() instanceof Boolean)) {
-            throw illegal("TRUE and FALSE cannot be compared with " + second.value());
         }
         return node(new SqlNode.Equal(left, right));
     }

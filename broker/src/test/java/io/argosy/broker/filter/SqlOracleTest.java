@@ -2,6 +2,7 @@ package io.argosy.broker.filter;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.lang.reflect.RecordComponent;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,11 +16,13 @@ import org.apache.rocketmq.filter.parser.SelectorParser;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Random conditions mean the same here and in the official server's own parser, but for one thing: it compares numbers by type. Where
- * a text is no number of the other side's type it gives up the whole condition, and here the rest of it still counts.
+ * Random conditions mean the same here and in the official server's own parser, but for two things. It compares numbers by type: where
+ * a text is no number of the other side's type it gives up the whole condition, and here the rest of it still counts. And the sides of
+ * its {@code =} cannot always change places.
  */
 class SqlOracleTest {
 
@@ -32,7 +35,7 @@ class SqlOracleTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void conditionsMeanWhatTheyMeanOnTheOfficialServer(long seed) {
+    void conditionsMeanWhatTheyMeanOnTheOfficialServer(long seed) throws ReflectiveOperationException {
         random = new Random(seed);
         int compared = 0;
         int held = 0;
@@ -43,6 +46,9 @@ class SqlOracleTest {
             Optional<SqlNode> ours = parsed(condition);
             Optional<BooleanExpression> theirs = officiallyParsed(condition);
 
+            if (ours.isPresent() && isOneSided(ours.get(), name -> Optional.ofNullable(message.get(name)))) {
+                continue;
+            }
             assertThat(ours.isPresent()).as(condition).isEqualTo(theirs.isPresent());
             if (ours.isPresent()) {
                 Optional<Boolean> official = holds(theirs.get(), message);
@@ -57,6 +63,56 @@ class SqlOracleTest {
         }
         assertThat(compared).isGreaterThan(CONDITIONS / 4);
         assertThat(held).isBetween(compared / 20, compared * 19 / 20);
+    }
+
+    /** Whether the official server goes by the left side of one of its equations: a value there and none on the right, or a truth and another constant. */
+    private static boolean isOneSided(SqlNode node, Properties message) throws ReflectiveOperationException {
+        if (node instanceof SqlNode.Equal equal) {
+            Object left = equal.left().evaluate(message);
+            Object right = equal.right().evaluate(message);
+            if ((left != SqlNode.Unknown.UNKNOWN && right == SqlNode.Unknown.UNKNOWN)
+                    || (left instanceof Boolean && !(right instanceof Boolean))) {
+                return true;
+            }
+        }
+        for (RecordComponent part : node.getClass().getRecordComponents()) {
+            if (part.getAccessor().invoke(node) instanceof SqlNode inner && isOneSided(inner, message)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"=,=", "<>,<>", "<,>", "<=,>="})
+    void theSidesOfAComparisonCanChangePlaces(String word, String mirrored) {
+        random = new Random(5);
+        int held = 0;
+        for (int i = 0; i < CONDITIONS; i++) {
+            String first = "(" + unary(1) + ")";
+            String second = "(" + unary(1) + ")";
+            Map<String, String> message = message();
+            Properties properties = name -> Optional.ofNullable(message.get(name));
+
+            Optional<Object> value = parsed(first + word + second).map(node -> node.evaluate(properties));
+
+            assertThat(parsed(second + mirrored + first).map(node -> node.evaluate(properties)))
+                    .as(first + word + second + " of " + message)
+                    .isEqualTo(value);
+            held += value.equals(Optional.of(true)) ? 1 : 0;
+        }
+        assertThat(held).isGreaterThan(CONDITIONS / 100);
+    }
+
+    @Test
+    void theSideOfThePropertyDoesNotCount() {
+        assertThat(holds(SqlParser.parse("TRUE = paid"), Map.of("paid", "true")))
+                .isTrue();
+        assertThat(holds(SqlParser.parse("TRUE = paid"), Map.of("paid", "false")))
+                .isFalse();
+        assertThat(holds(SqlParser.parse("'eu' <> region"), Map.of("region", "us")))
+                .isTrue();
+        assertThat(holds(SqlParser.parse("'eu' <> region"), Map.of())).isFalse();
     }
 
     @Test
