@@ -106,6 +106,13 @@ final class GroupReplicas {
 
         /** Returns what a leader answered; empty if only what followed shows that it was carried out. */
         Optional<T> run(AdminClient admin, Group group) {
+            // With a wait of its own, such as for a replica to catch up, each attempt is a question.
+            return patience.atMost.equals(admin.timeout())
+                    ? admin.inOneTimeout(() -> repeat(admin, group))
+                    : repeat(admin, group);
+        }
+
+        private Optional<T> repeat(AdminClient admin, Group group) {
             long begunNanos = patience.nanoClock.getAsLong();
             long saidNanos = begunNanos;
             String said = "";

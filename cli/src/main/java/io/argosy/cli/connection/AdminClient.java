@@ -15,6 +15,7 @@ import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.wire.auth.ClusterSecret;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -44,11 +46,22 @@ public final class AdminClient implements AutoCloseable {
 
     private final CommonOptions options;
     private final Duration timeout;
+    private final TimeLeft time;
     private final AdminDoor door;
     private final Optional<ClusterSecret> secret;
     private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
 
     private AdminClient(CommonOptions options, Duration timeout, AdminDoor door, Optional<ClusterSecret> secret) {
+        this(options, timeout, door, secret, System::nanoTime);
+    }
+
+    AdminClient(
+            CommonOptions options,
+            Duration timeout,
+            AdminDoor door,
+            Optional<ClusterSecret> secret,
+            LongSupplier nanoClock) {
+        this.time = new TimeLeft(timeout, nanoClock);
         this.options = options;
         this.timeout = timeout;
         this.door = door;
@@ -160,16 +173,22 @@ public final class AdminClient implements AutoCloseable {
 
     /** @param again whether the question may be answered later */
     public <T> T patiently(Supplier<T> question, Predicate<CommandFailure> again) {
-        long startNanos = System.nanoTime();
+        return time.once(() -> repeat(question, again));
+    }
+
+    /** All that the steps ask has {@code --timeout} together. */
+    public <T> T inOneTimeout(Supplier<T> steps) {
+        return time.once(steps);
+    }
+
+    private <T> T repeat(Supplier<T> question, Predicate<CommandFailure> again) {
         boolean said = false;
         while (true) {
             try {
                 return question.get();
             } catch (CommandFailure e) {
-                Duration tried = Duration.ofNanos(System.nanoTime() - startNanos);
-                if (!again.test(e)
-                        || tried.compareTo(timeout) >= 0
-                        || Thread.currentThread().isInterrupted()) {
+                Duration tried = timeout.minus(time.left());
+                if (!again.test(e) || time.isUp() || Thread.currentThread().isInterrupted()) {
                     throw e;
                 }
                 if (!said && tried.compareTo(SAY_AFTER) >= 0) {
@@ -222,19 +241,27 @@ public final class AdminClient implements AutoCloseable {
     }
 
     public <T> T askOnce(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
+        return time.once(() -> round(group, call, status));
+    }
+
+    private <T> T round(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
         List<Replica> order = new ArrayList<>(group.replicas());
-        order.sort(Comparator.comparing(replica ->
-                group.leaderId().filter(id -> id == replica.replicaId()).isEmpty()));
+        order.removeIf(replica -> door.address(replica).isEmpty());
+        // Other threads note silence meanwhile, and a sort needs keys that stay.
+        List<Replica> silent = order.stream()
+                .filter(replica -> time.wasSilent(door.address(replica)))
+                .toList();
+        order.sort(Comparator.<Replica, Boolean>comparing(silent::contains)
+                .thenComparing(replica ->
+                        group.leaderId().filter(id -> id == replica.replicaId()).isEmpty()));
         CommandFailure why = new CommandFailure(
                 ExitCodes.NOT_REACHABLE, "no replica of group " + group.name() + " tells an address for operators");
         int whyWeight = 0;
-        for (Replica replica : order) {
-            if (door.address(replica).isEmpty()) {
-                continue;
-            }
+        for (int i = 0; i < order.size(); i++) {
+            String address = door.address(order.get(i));
             T answer;
             try {
-                answer = call(door.address(replica), call);
+                answer = call(address, i + 1 < order.size(), call);
             } catch (CommandFailure e) {
                 if (door.refusesForAll() && e.exitCode() == ExitCodes.REFUSED) {
                     throw e;
@@ -246,6 +273,9 @@ public final class AdminClient implements AutoCloseable {
                 if (weight > whyWeight) {
                     why = e;
                     whyWeight = weight;
+                }
+                if (time.isUp() && time.wasSilent(address)) {
+                    break;
                 }
                 continue;
             }
@@ -321,26 +351,31 @@ public final class AdminClient implements AutoCloseable {
 
     /** Asks the listener at the address; anything but OK fails. */
     public <T extends Message> T askAt(String address, Function<AdminBlockingStub, T> call) {
-        T answer = call(address, call);
+        T answer = time.once(() -> call(address, false, call));
         return checked(answer, status(answer));
     }
 
-    private <T> T call(String address, Function<AdminBlockingStub, T> call) {
+    private <T> T call(String address, boolean othersFollow, Function<AdminBlockingStub, T> call) {
         secret.ifPresent(ClusterSecret::look); // It may change while a command watches the cluster.
+        ManagedChannel channel = channelTo(address, time.toConnect(address, othersFollow));
         try {
-            return call.apply(door.prepare(AdminGrpc.newBlockingStub(channelTo(address))
-                    .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS)));
+            return call.apply(door.prepare(AdminGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(time.toAnswer().toNanos(), TimeUnit.NANOSECONDS)));
         } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED && channels.remove(address, channel)) {
+                time.noteSilence(address);
+                channel.shutdown(); // A new connection shows sooner than a call whether it is back.
+            }
             throw door.explain(address, e.getStatus());
         }
     }
 
-    private ManagedChannel channelTo(String address) {
+    private ManagedChannel channelTo(String address, Duration within) {
         ManagedChannel known = channels.get(address);
         if (known != null) {
             return known;
         }
-        ManagedChannel made = door.connect(address);
+        ManagedChannel made = time.connect(address, within, () -> door.connect(address, within));
         ManagedChannel first = channels.putIfAbsent(address, made);
         if (first == null) {
             return made;

@@ -7,6 +7,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
+import java.time.Duration;
 
 /** The way of operators' calls into a replica, and the proof that it asks for. */
 interface AdminDoor {
@@ -14,8 +15,8 @@ interface AdminDoor {
     /** Where the replica takes them, {@code host:port}; empty if it does not tell. */
     String address(Replica replica);
 
-    /** @throws CommandFailure if the replica cannot be reached, or does not take the proof */
-    ManagedChannel connect(String address);
+    /** @throws CommandFailure if the replica says nothing within the time, cannot be reached, or does not take the proof */
+    ManagedChannel connect(String address, Duration time);
 
     /** Adds what each call must carry. */
     AdminBlockingStub prepare(AdminBlockingStub stub);

@@ -48,8 +48,13 @@ public final class SecretDoor implements AdminDoor {
         return replica.adminAddress();
     }
 
-    @Override
+    /** With all of its time. */
     public ManagedChannel connect(String address) {
+        return connect(address, timeout);
+    }
+
+    @Override
+    public ManagedChannel connect(String address, Duration time) {
         InetSocketAddress target;
         try {
             target = Addresses.unresolved(address);
@@ -58,7 +63,7 @@ public final class SecretDoor implements AdminDoor {
         }
         ManagedChannel channel = prover.connect(target, ANSWER_BYTES_MAX);
         try {
-            prover.prove(channel).get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            prover.prove(channel).get(time.toNanos(), TimeUnit.NANOSECONDS);
             return channel;
         } catch (ExecutionException e) {
             channel.shutdownNow();

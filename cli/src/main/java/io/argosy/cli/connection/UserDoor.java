@@ -6,10 +6,14 @@ import io.argosy.client.internal.ClientSettings;
 import io.argosy.client.internal.HostPort;
 import io.argosy.client.internal.SignedCalls;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 
 /** The client ports, for users with the right to what they do. */
 final class UserDoor implements AdminDoor {
@@ -29,11 +33,35 @@ final class UserDoor implements AdminDoor {
     }
 
     @Override
-    public ManagedChannel connect(String address) {
+    public ManagedChannel connect(String address, Duration time) {
+        ManagedChannel channel;
         try {
-            return calls.dial(HostPort.parse(address));
+            channel = calls.dial(HostPort.parse(address));
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage("'" + address + "' is not host:port");
+        }
+        CountDownLatch settled = new CountDownLatch(1);
+        whenSettled(channel, settled::countDown);
+        try {
+            if (settled.await(time.toNanos(), TimeUnit.NANOSECONDS)) {
+                return channel;
+            }
+        } catch (InterruptedException e) {
+            channel.shutdownNow();
+            Thread.currentThread().interrupt();
+            throw CommandFailure.failed("interrupted");
+        }
+        channel.shutdownNow();
+        throw explain(address, Status.DEADLINE_EXCEEDED);
+    }
+
+    /** Once it is connected, or has failed: then the first call tells why. */
+    private static void whenSettled(ManagedChannel channel, Runnable action) {
+        ConnectivityState state = channel.getState(true);
+        if (state == ConnectivityState.IDLE || state == ConnectivityState.CONNECTING) {
+            channel.notifyWhenStateChanged(state, () -> whenSettled(channel, action));
+        } else {
+            action.run();
         }
     }
 
