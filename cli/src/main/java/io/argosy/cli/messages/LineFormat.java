@@ -16,6 +16,10 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** How a line of a file becomes a message. */
 interface LineFormat {
@@ -26,6 +30,17 @@ interface LineFormat {
      * @throws CommandFailure if the line does not have the format
      */
     Message.Builder read(String topic, byte[] line);
+
+    /** What {@link #read} gets, after so many lines. */
+    default ManySends.Bodies begin(LineSource lines, long skipLines) throws IOException {
+        lines.skip(skipLines);
+        return lines::next;
+    }
+
+    /** Whether a line that {@link #read} has taken may be meant otherwise: as a row with more columns. */
+    default boolean takesSeveralCells(byte[] line) {
+        return false;
+    }
 
     /** More can be no message in this format. */
     default int lineBytesMax() {
@@ -44,16 +59,28 @@ interface LineFormat {
         if (text.toLowerCase(Locale.ROOT).matches("jsonl?")) {
             return new Json();
         }
+        CommandFailure.usageIf(
+                text.toLowerCase(Locale.ROOT).matches("[ct]sv"),
+                "--format " + text + ": name the columns by their titles, such as --columns key=id,body=what;"
+                        + " or by their order, such as --format '%k,%v'");
         return Fields.parse(text);
     }
 
-    /** Such as {@code %k %v}: each field ends where the text after it begins. */
-    record Fields(List<Field> fields) implements LineFormat {
+    /**
+     * Such as {@code %k %v}: each field ends where the text after it begins.
+     *
+     * @param separator if that text is always the same one of {@link Cells#SEPARATORS}: then lines are rows of a table
+     */
+    record Fields(List<Field> fields, Optional<Character> separator) implements LineFormat {
 
         private enum Part {
             KEY,
             MESSAGE_GROUP,
-            BODY
+            BODY;
+
+            String words() {
+                return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+            }
         }
 
         /** @param end the text after the field; empty after the last one, which takes the rest of the line */
@@ -105,7 +132,16 @@ interface LineFormat {
             if (fields.stream().filter(field -> field.part == Part.BODY).count() != 1) {
                 throw wrong(text, "%v is in it once");
             }
-            return new Fields(List.copyOf(fields));
+            List<String> ends = fields.subList(0, fields.size() - 1).stream()
+                    .map(field -> new String(field.end, UTF_8))
+                    .distinct()
+                    .toList();
+            return new Fields(
+                    List.copyOf(fields),
+                    ends.stream()
+                            .filter(end -> ends.size() == 1 && end.length() == 1 && Cells.SEPARATORS.contains(end))
+                            .map(end -> end.charAt(0))
+                            .findFirst());
         }
 
         private static CommandFailure wrong(String text, String rule) {
@@ -114,27 +150,76 @@ interface LineFormat {
         }
 
         @Override
+        public ManySends.Bodies begin(LineSource lines, long skipLines) throws IOException {
+            if (separator.isPresent() && skipLines < 2) {
+                lines.first().ifPresent(Rows::refuseNote);
+            }
+            lines.skip(skipLines);
+            return separator.isPresent() ? new Rows(lines, separator.get(), fields.size() - 1) : lines::next;
+        }
+
+        @Override
         public Message.Builder read(String topic, byte[] line) {
+            List<byte[]> values = separator.isPresent() ? cells(line) : cut(line);
+            if (values.size() < fields.size()) {
+                Field last = fields.get(values.size() - 1);
+                throw CommandFailure.usage(
+                        "it has no '" + new String(last.end, UTF_8) + "' after its " + last.part.words());
+            }
             byte[] body = {};
             List<String> keys = new ArrayList<>();
             String group = "";
-            int from = 0;
-            for (Field field : fields) {
-                int to = field.end.length == 0 ? line.length : indexOf(line, field.end, from);
-                if (to < 0) {
-                    throw CommandFailure.usage("it has no '" + new String(field.end, UTF_8) + "' after its "
-                            + field.part.name().toLowerCase(Locale.ROOT).replace('_', ' '));
+            for (int i = 0; i < fields.size(); i++) {
+                Part part = fields.get(i).part;
+                switch (part) {
+                    case KEY -> keys.add(Cells.text(values.get(i), part.words()));
+                    case MESSAGE_GROUP -> group = Cells.text(values.get(i), part.words());
+                    case BODY -> body = values.get(i);
                 }
-                byte[] value = Arrays.copyOfRange(line, from, to);
-                switch (field.part) {
-                    case KEY -> keys.add(new String(value, UTF_8));
-                    case MESSAGE_GROUP -> group = new String(value, UTF_8);
-                    case BODY -> body = value;
-                }
-                from = to + field.end.length;
             }
             Message.Builder message = Message.builder(topic, body).keys(keys.toArray(String[]::new));
             return group.isEmpty() ? message : message.messageGroup(group);
+        }
+
+        private List<byte[]> cells(byte[] row) {
+            List<byte[]> cells = new Cells(separator.orElseThrow(), fields.size() - 1)
+                    .add(row)
+                    .values();
+            if (cells.size() > fields.size() && !Cells.areEmpty(cells.subList(fields.size(), cells.size()))) {
+                throw CommandFailure.usage("it has " + cells.size() + " cells, and the format " + fields.size()
+                        + "; --columns chooses some by their titles");
+            }
+            return cells;
+        }
+
+        /** Whether the last field has taken what a spreadsheet would show as several cells. JSON has commas of its own. */
+        @Override
+        public boolean takesSeveralCells(byte[] row) {
+            if (separator.isEmpty()) {
+                return false;
+            }
+            Cells all = new Cells(separator.get(), Cells.NO_REST).add(row);
+            if (all.problem().isPresent() || all.values().size() <= fields.size()) {
+                return false;
+            }
+            byte[] last = all.values().get(fields.size() - 1);
+            boolean isJson = last.length > 0 && (last[0] == '{' || last[0] == '[');
+            return !isJson && cells(row).size() == fields.size();
+        }
+
+        /** Fewer than there are fields if the text after one is missing. */
+        private List<byte[]> cut(byte[] line) {
+            List<byte[]> values = new ArrayList<>();
+            int from = 0;
+            for (Field field : fields) {
+                int to = field.end.length == 0 ? -1 : indexOf(line, field.end, from);
+                values.add(Arrays.copyOfRange(line, from, to < 0 ? line.length : to));
+                if (to < 0) {
+                    break;
+                }
+                from = to + field.end.length;
+            }
+            return values;
         }
 
         private static int indexOf(byte[] line, byte[] text, int from) {
@@ -152,6 +237,11 @@ interface LineFormat {
 
         private static final ObjectMapper JSON =
                 new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+
+        /** Other names that begin like these are those of applications. */
+        private static final Set<String> ORIGIN = Stream.of("TOPIC", "MESSAGE_ID", "QUEUE", "OFFSET")
+                .map(AttributeRules.DEAD_LETTER_ORIGIN_PREFIX::concat)
+                .collect(Collectors.toUnmodifiableSet());
 
         /** What JSON makes of a control character, which is one byte of a body. */
         private static final int ESCAPED_BYTES_MAX = 6;
@@ -181,24 +271,26 @@ interface LineFormat {
                     Message.builder(topic, text.isTextual() ? text.asText().getBytes(UTF_8) : decoded(bytes));
             List<String> keys = new ArrayList<>();
             JsonNode said = read.path("keys");
-            if (said.isTextual()) {
-                keys.add(said.asText());
+            for (JsonNode key : said.isArray() ? said : List.of(said)) {
+                value(key, "key").ifPresent(keys::add);
             }
-            said.forEach(key -> keys.add(key.asText()));
             message.keys(keys.toArray(String[]::new));
             for (Map.Entry<String, JsonNode> property : read.path("properties").properties()) {
                 // A dead letter that is sent again is a new message, whose origin servers would refuse to be told.
-                if (!property.getKey().startsWith(AttributeRules.DEAD_LETTER_ORIGIN_PREFIX)) {
-                    message.property(property.getKey(), property.getValue().asText());
+                if (!ORIGIN.contains(property.getKey())) {
+                    value(property.getValue(), "property " + property.getKey())
+                            .ifPresent(value -> message.property(property.getKey(), value));
                 }
             }
-            if (read.path("tag").isTextual()) {
-                message.tag(read.path("tag").asText());
-            }
-            if (read.path("messageGroup").isTextual()) {
-                message.messageGroup(read.path("messageGroup").asText());
-            }
+            value(read.path("tag"), "tag").ifPresent(message::tag);
+            value(read.path("messageGroup"), "messageGroup").ifPresent(message::messageGroup);
             return message;
+        }
+
+        /** A number counts as its text; empty if there is nothing. */
+        private static Optional<String> value(JsonNode node, String what) {
+            CommandFailure.usageIf(node.isContainerNode(), "its " + what + " is no text");
+            return node.isMissingNode() || node.isNull() ? Optional.empty() : Optional.of(node.asText());
         }
 
         private static byte[] decoded(JsonNode bytes) {

@@ -26,11 +26,16 @@ final class LineSource implements AutoCloseable {
      * What becomes a message.
      *
      * @param number from 1
+     * @param lastNumber another one if it is a row of a table that has several lines
      * @param bytes without what ends the line; only the first ones if it is too long
      * @param sizeBytes of the whole line
      */
     @SuppressWarnings("ArrayRecordComponent") // read only, never compared
-    record Line(long number, byte[] bytes, long sizeBytes) {
+    record Line(long number, long lastNumber, byte[] bytes, long sizeBytes) {
+
+        Line(long number, byte[] bytes, long sizeBytes) {
+            this(number, number, bytes, sizeBytes);
+        }
 
         boolean isTooLong() {
             return sizeBytes > bytes.length;
@@ -45,6 +50,8 @@ final class LineSource implements AutoCloseable {
     private int to;
     private long number;
     private long emptyLines;
+    /** Was looked at, and is still to come. */
+    private Optional<Line> again = Optional.empty();
     /** After a CR that ended a line: a LF belongs to it, but to wait for it would hold up the line. */
     private boolean skipLineFeed;
 
@@ -124,13 +131,18 @@ final class LineSource implements AutoCloseable {
      * @throws IOException if the input breaks off; its text names the line
      */
     Optional<Line> next() throws IOException {
+        Optional<Line> line = nextOrEmpty();
+        while (line.isPresent() && line.get().sizeBytes() == 0) {
+            leftOutEmpty();
+            line = nextOrEmpty();
+        }
+        return line;
+    }
+
+    /** As {@link #next}, but it may be an empty line. */
+    Optional<Line> nextOrEmpty() throws IOException {
         try {
-            Optional<Line> line = read();
-            while (line.isPresent() && line.get().sizeBytes() == 0) {
-                emptyLines++;
-                line = read();
-            }
-            return line;
+            return again.isPresent() ? takeAgain() : read();
         } catch (IOException e) {
             throw new IOException(
                     String.format(
@@ -139,13 +151,30 @@ final class LineSource implements AutoCloseable {
         }
     }
 
-    /** Lines that {@link #next} left out. */
+    /** What {@link #nextOrEmpty} will return first; before anything else is read. */
+    Optional<Line> first() throws IOException {
+        again = nextOrEmpty();
+        return again;
+    }
+
+    private Optional<Line> takeAgain() {
+        Optional<Line> line = again;
+        again = Optional.empty();
+        return line;
+    }
+
+    void leftOutEmpty() {
+        emptyLines++;
+    }
+
+    /** Lines that were left out because they have nothing. */
     long emptyLines() {
         return emptyLines;
     }
 
     /** @throws CommandFailure if there are fewer */
     void skip(long lines) throws IOException {
+        again = again.filter(line -> line.number() > lines);
         while (number < lines) {
             if (read().isEmpty()) {
                 throw CommandFailure.usage(String.format(Locale.ROOT, "%s has only %,d lines", name, number));

@@ -92,7 +92,7 @@ final class ManySends {
                 pace.accept(sent);
                 long ordinal = sent + 1;
                 sent = ordinal;
-                lastLine = line.number();
+                lastLine = line.lastNumber();
                 CompletableFuture<SendReceipt> outcome = send(producer, messages, line);
                 var unused = outcome.whenComplete((receipt, failure) -> {
                     if (failure == null) {

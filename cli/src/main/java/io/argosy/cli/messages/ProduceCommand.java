@@ -85,8 +85,16 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
             paramLabel = "FORMAT",
             description =
                     "With --file: what a line has. '%%k %%v' is a key and, after the first space, the body; %%g is a"
-                            + " message group, \\t a tab. json reads what 'argosy consume -o jsonl' prints (default: %%v)")
+                            + " message group, \\t a tab. With commas, semicolons or tabs between them, fields may have quotes as in CSV."
+                            + " json reads what 'argosy consume -o jsonl' prints (default: %%v)")
     private @Nullable String format;
+
+    @Option(
+            names = "--columns",
+            paramLabel = "PART=TITLE[,...]",
+            description = "With --file: it is a CSV table with titles, and these columns are the body, key, tag and"
+                    + " group of a message, such as key=id,body=what")
+    private @Nullable String columns;
 
     @Option(
             names = {"-k", "--key"},
@@ -138,6 +146,9 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
     private LineFormat lineFormat = LineFormat.PLAIN;
 
     private long startNanos;
+
+    /** Lines whose last field has taken what may be several columns. */
+    private long widerLines;
 
     /** When consumers are to get it, if not now. */
     static final class Due {
@@ -196,6 +207,9 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
             CommandFailure.usageIf(source.file == null, "--format tells what lines of --file have");
             lineFormat = LineFormat.of(format);
         }
+        CommandFailure.usageIf(
+                columns != null && (source.file == null || format != null),
+                "--columns tells what lines of --file have, instead of --format");
         if (due != null) {
             CommandFailure.usageIf(
                     due.after != null && due.after.compareTo(DELAY_MAX) > 0,
@@ -206,14 +220,7 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
             return sendOne(source.text);
         }
         if (source.file != null) {
-            try (LineSource lines = LineSource.open(source.file, lineFormat.lineBytesMax())) {
-                lines.skip(skipLines);
-                int code = send(lines::next);
-                if (lines.emptyLines() > 0) {
-                    common.say(String.format(Locale.ROOT, "argosy: left out %,d empty lines", lines.emptyLines()));
-                }
-                return code;
-            }
+            return sendFile(source.file);
         }
         if (source.text != null) {
             return send(repeated(1, source.text.getBytes(UTF_8)));
@@ -223,6 +230,32 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
         return send(repeated(count, "x".repeat(sizeBytes).getBytes(UTF_8)));
     }
 
+    private int sendFile(Path file) throws IOException {
+        Optional<Map<Columns.Part, String>> titles =
+                Optional.ofNullable(columns).map(Columns::wanted);
+        try (LineSource lines = LineSource.open(file, lineFormat.lineBytesMax())) {
+            if (titles.isPresent()) {
+                Columns found = Columns.find(lines, titles.get());
+                if (found.titleLine() > 1) {
+                    common.say("argosy: left out what stands before the titles in line " + found.titleLine());
+                }
+                lineFormat = found;
+            }
+            int code = send(lineFormat.begin(lines, skipLines));
+            if (lines.emptyLines() > 0) {
+                common.say(String.format(Locale.ROOT, "argosy: left out %,d empty lines", lines.emptyLines()));
+            }
+            if (widerLines > 0) {
+                common.say(String.format(
+                        Locale.ROOT,
+                        "argosy: in %,d lines the last field of the format has taken several cells, with what stands between"
+                                + " them; --columns chooses single ones by their titles",
+                        widerLines));
+            }
+            return code;
+        }
+    }
+
     private static ManySends.Bodies repeated(long count, byte[] body) {
         PrimitiveIterator.OfLong numbers = LongStream.rangeClosed(1, count).iterator();
         return () -> numbers.hasNext()
@@ -230,7 +263,7 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
                 : Optional.empty();
     }
 
-    private int send(ManySends.Bodies bodies) throws IOException {
+    private int send(ManySends.Bodies bodies) {
         startNanos = System.nanoTime();
         return oneWay ? sendOneWay(bodies) : sendMany(bodies);
     }
@@ -313,6 +346,7 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
 
     private Message message(byte[] line) {
         Message.Builder message = lineFormat.read(topic, line).keys(keys.toArray(String[]::new));
+        widerLines += lineFormat.takesSeveralCells(line) ? 1 : 0;
         Optional.ofNullable(tag).ifPresent(message::tag);
         properties.forEach(message::property);
         Optional.ofNullable(partitionKey).ifPresent(message::partitionKey);
@@ -354,7 +388,7 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
         return sends.exitCode();
     }
 
-    private int sendOneWay(ManySends.Bodies bodies) throws IOException {
+    private int sendOneWay(ManySends.Bodies bodies) {
         Progress progress = new Progress("messages sent", common.progress());
         long refused = 0;
         String firstRefused = "";
@@ -380,6 +414,10 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
                             : firstRefused;
                 }
             }
+        } catch (IOException e) {
+            throw new CommandFailure(
+                    progress.count() == 0 ? ExitCodes.FAILED : ExitCodes.PARTIAL,
+                    String.format(Locale.ROOT, "stopped after %,d messages: %s", progress.count(), e.getMessage()));
         }
         long sent = progress.count();
         common.show(

@@ -44,6 +44,19 @@ final class LineFormatTest {
     }
 
     @Test
+    void nothingOfAJsonLineIsLostWithoutAWord() {
+        Message message = read("json", """
+                {"body":"a","keys":4711,"tag":7,"messageGroup":8,"properties":{"DLQ_ORIGIN_REGION":"eu","TIMER_ID":5}}""");
+
+        assertThat(message.keys()).containsExactly("4711");
+        assertThat(message.tag()).hasValue("7");
+        assertThat(message.messageGroup()).hasValue("8");
+        assertThat(message.properties()).containsOnly(entry("DLQ_ORIGIN_REGION", "eu"), entry("TIMER_ID", "5"));
+        assertThatThrownBy(() -> read("json", "{\"body\":\"a\",\"properties\":{\"to\":[1]}}"))
+                .hasMessage("its property to is no text");
+    }
+
+    @Test
     void theLargestBodyFitsALineHoweverItIsEscaped() {
         byte[] body = new byte[LineSource.LINE_BYTES_MAX];
         String line = "{\"body\":\"" + "\\u0007".repeat(body.length) + "\"}";

@@ -104,6 +104,22 @@ final class MessageCommandsTest {
     }
 
     @Test
+    void aTableIsSentByItsTitlesUpToAQuoteThatIsNotClosed() throws IOException {
+        Path table = Files.writeString(
+                folder.resolve("table.csv"), "Kind;Name;What\nnew;\"Miller; Anna\";\"two\nlines\"\nold;Smith;\"a\n");
+
+        Run read = run("produce", "table", "-f", table.toString(), "--columns", "key=name,tag=kind,body=what");
+
+        assertThat(read.code()).isEqualTo(ExitCodes.PARTIAL);
+        assertThat(read.err()).contains("line 4 cannot be read", "To go on: --skip-lines 3");
+        JsonNode message =
+                json(run("consume", "table", "--until-end", "-o", "jsonl").out());
+        assertThat(List.of(message.at("/keys/0"), message.get("tag"), message.get("body")))
+                .extracting(JsonNode::asText)
+                .containsExactly("Miller; Anna", "new", "two\nlines");
+    }
+
+    @Test
     void messagesAreCopiedWithAllThatTheyHave() throws IOException {
         Path lines = Files.writeString(folder.resolve("orders.csv"), "id,what\no-1,two words\nbroken\no-2,x, y\n");
         Run read = run(

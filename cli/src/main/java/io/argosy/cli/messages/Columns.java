@@ -1,0 +1,183 @@
+package io.argosy.cli.messages;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.argosy.cli.basics.CommandFailure;
+import io.argosy.cli.messages.LineSource.Line;
+import io.argosy.cli.output.ControlCharacters;
+import io.argosy.client.Message;
+import java.io.IOException;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** {@code --columns}: a table whose titles say which cell of a row is what. */
+final class Columns implements LineFormat {
+
+    /** Before the titles may stand a heading, or a note for spreadsheets. */
+    private static final int LINES_BEFORE_MAX = 20;
+
+    private static final int SHOWN_CHARACTERS_MAX = 200;
+
+    private static final Pattern BLANKS = Pattern.compile("[\\s\\p{Z}\\uFEFF]+");
+
+    /** Of a message, as {@code --columns} calls them. */
+    enum Part {
+        KEY,
+        GROUP,
+        TAG,
+        BODY;
+
+        String word() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    private final char separator;
+    private final long titleLine;
+    private final List<String> titles;
+    private final Map<Part, Integer> places = new EnumMap<>(Part.class);
+
+    private Columns(char separator, long titleLine, List<String> titles, Map<Part, String> wanted) {
+        this.separator = separator;
+        this.titleLine = titleLine;
+        this.titles = titles;
+        wanted.forEach((part, title) -> {
+            CommandFailure.usageIf(
+                    titles.indexOf(title) != titles.lastIndexOf(title),
+                    "line " + titleLine + " has the title '" + title + "' twice: give one of the columns another one");
+            places.put(part, titles.indexOf(title));
+        });
+    }
+
+    /**
+     * The title of each part, from such as {@code key=id,body=what}.
+     *
+     * @throws CommandFailure if it is something else
+     */
+    static Map<Part, String> wanted(String option) {
+        Map<Part, String> wanted = new EnumMap<>(Part.class);
+        String wrong = "--columns '" + option + "': it names the title of the body, and may name those of key, tag and"
+                + " group (the message group), each once, such as key=id,body=what";
+        // A title may have commas.
+        for (String pair : option.split(",(?= *\\w+ *=)", -1)) {
+            String[] sides = pair.split("=", 2);
+            Optional<Part> part = Stream.of(Part.values())
+                    .filter(each -> each.word().equals(sides[0].strip()))
+                    .findFirst();
+            CommandFailure.usageIf(
+                    part.isEmpty() || sides.length < 2 || sides[1].isBlank() || wanted.containsKey(part.get()), wrong);
+            wanted.put(part.orElseThrow(), title(sides[1]));
+        }
+        CommandFailure.usageIf(!wanted.containsKey(Part.BODY), wrong);
+        return wanted;
+    }
+
+    /** As titles are compared: people do not see blanks around them, and do not mind capitals. */
+    private static String title(String text) {
+        return BLANKS.matcher(text).replaceAll(" ").strip().toLowerCase(Locale.ROOT);
+    }
+
+    private static List<String> titles(List<byte[]> cells) {
+        return cells.stream().map(cell -> title(new String(cell, UTF_8))).toList();
+    }
+
+    /**
+     * Reads up to the first row that has all the titles, which also tells the separator.
+     *
+     * @throws CommandFailure if there is none
+     */
+    static Columns find(LineSource lines, Map<Part, String> wanted) {
+        Optional<String> first = Optional.empty();
+        try {
+            for (Optional<Line> line = lines.next();
+                    line.isPresent() && line.get().number() <= LINES_BEFORE_MAX + 1;
+                    line = lines.next()) {
+                Line row = whole(lines, line.get());
+                Optional<Columns> found = of(row, wanted);
+                if (found.isPresent()) {
+                    return found.get();
+                }
+                first = first.or(() -> Optional.of(shown(row)));
+            }
+        } catch (IOException e) {
+            throw CommandFailure.usage(String.valueOf(e.getMessage()));
+        }
+        throw CommandFailure.usage("none of the first lines has the titles '" + String.join("', '", wanted.values())
+                + "' in UTF-8, with commas, semicolons or tabs between them; "
+                + first.orElse("there is no line"));
+    }
+
+    private static String shown(Line row) {
+        String text = new String(row.bytes(), UTF_8);
+        return "line " + row.number() + " is: "
+                + ControlCharacters.shown(text.substring(0, Math.min(text.length(), SHOWN_CHARACTERS_MAX)));
+    }
+
+    /** A title may have a line break. */
+    private static Line whole(LineSource lines, Line line) throws IOException {
+        Cells cells = new Cells().add(line.bytes());
+        return cells.isOpen() ? Rows.whole(lines, line, cells) : line;
+    }
+
+    private static Optional<Columns> of(Line row, Map<Part, String> wanted) {
+        for (char separator : Cells.SEPARATORS.toCharArray()) {
+            Cells cells = new Cells(separator, Cells.NO_REST).add(row.bytes());
+            List<String> titles = cells.problem().isEmpty() ? titles(cells.values()) : List.of();
+            if (titles.containsAll(wanted.values())) {
+                int count = titles.size();
+                while (titles.get(count - 1).isEmpty()) {
+                    count--;
+                }
+                return Optional.of(new Columns(separator, row.number(), titles.subList(0, count), wanted));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Where the titles stand, from 1. */
+    long titleLine() {
+        return titleLine;
+    }
+
+    @Override
+    public ManySends.Bodies begin(LineSource lines, long skipLines) throws IOException {
+        lines.skip(skipLines);
+        return new Rows(lines, separator, Cells.NO_REST);
+    }
+
+    @Override
+    public Message.Builder read(String topic, byte[] row) {
+        List<byte[]> cells = new Cells(separator, Cells.NO_REST).add(row).values();
+        int count = titles.size();
+        if (cells.size() < count || !Cells.areEmpty(cells.subList(count, cells.size()))) {
+            throw CommandFailure.usage(
+                    "it has " + cells.size() + (cells.size() == 1 ? " cell" : " cells") + ", and line "
+                            + titleLine + " has " + count + (count == 1 ? " title" : " titles")
+                            + (cells.size() > count ? "; a cell with the separator in it stands between quotes" : ""));
+        }
+        // As where files were joined. In a single column it may be meant.
+        if (count > 1
+                && titles(cells.subList(0, 1)).equals(titles.subList(0, 1))
+                && titles(cells.subList(0, count)).equals(titles)) {
+            throw CommandFailure.usage("it repeats the titles");
+        }
+        Message.Builder message =
+                Message.builder(topic, cell(cells, Part.BODY).orElse("").getBytes(UTF_8));
+        cell(cells, Part.KEY).ifPresent(message::keys);
+        cell(cells, Part.TAG).ifPresent(message::tag);
+        cell(cells, Part.GROUP).ifPresent(message::messageGroup);
+        return message;
+    }
+
+    /** Empty if the part has no column, or its cell is empty. */
+    private Optional<String> cell(List<byte[]> cells, Part part) {
+        return Optional.ofNullable(places.get(part))
+                .map(place -> Cells.text(cells.get(place), part.word()))
+                .filter(text -> !text.isEmpty());
+    }
+}

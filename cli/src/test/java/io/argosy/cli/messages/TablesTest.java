@@ -1,0 +1,164 @@
+package io.argosy.cli.messages;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.argosy.cli.basics.CommandFailure;
+import io.argosy.cli.messages.LineSource.Line;
+import io.argosy.client.Message;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What a person sees in the cells of a spreadsheet is what arrives; or the line is refused, with the reason. */
+final class TablesTest {
+
+    private static final String BY_TITLES = "key=id,body=what";
+
+    /** For each row {@code key|body}, or its number and why it is refused. */
+    private static List<String> read(String how, long skipLines, byte[] file) throws IOException {
+        LineSource lines = LineSource.of(new ByteArrayInputStream(file), "test", LineSource.LINE_BYTES_MAX);
+        LineFormat format = how.contains("=") ? Columns.find(lines, Columns.wanted(how)) : LineFormat.of(how);
+        ManySends.Bodies rows = format.begin(lines, skipLines);
+        List<String> read = new ArrayList<>();
+        for (Optional<Line> row = rows.next(); row.isPresent(); row = rows.next()) {
+            try {
+                Message message = format.read("t", row.get().bytes()).build();
+                read.add(String.join(" ", message.keys()) + "|" + UTF_8.decode(message.body())
+                        + (format.takesSeveralCells(row.get().bytes()) ? " (several)" : ""));
+            } catch (CommandFailure e) {
+                read.add(row.get().number() + ": " + e.getMessage());
+            }
+        }
+        return read;
+    }
+
+    private static List<String> read(String how, long skipLines, String file) throws IOException {
+        return read(how, skipLines, file.getBytes(UTF_8));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {",", ";", "\t"})
+    void anyCellsComeBackAsASpreadsheetWroteThem(String separator) throws IOException {
+        Random random = new Random(1);
+        for (int i = 0; i < 500; i++) {
+            boolean quotesAll = random.nextBoolean();
+            String end = List.of("\n", "\r\n", "\r").get(random.nextInt(3));
+            StringBuilder file = new StringBuilder(random.nextBoolean() ? "\uFEFF" : "");
+            file.append(written(List.of("Id", "What"), separator, quotesAll));
+            List<String> seen = new ArrayList<>();
+            for (int row = 0; row < 3; row++) {
+                List<String> cells = List.of(any(random, "a, ;\"ü") + row, any(random, "a, ;\t\"\n订"));
+                file.append(end).append(written(cells, separator, quotesAll));
+                seen.add(String.join("|", cells));
+            }
+            String text = file + (random.nextBoolean() ? end : "");
+
+            assertThat(read("%k" + separator + "%v", 1, text)).as(text).isEqualTo(seen);
+            assertThat(read(BY_TITLES, 0, text)).as(text).isEqualTo(seen);
+        }
+    }
+
+    private static String any(Random random, String characters) {
+        return random.ints(random.nextInt(6), 0, characters.length())
+                .mapToObj(at -> characters.substring(at, at + 1))
+                .collect(Collectors.joining());
+    }
+
+    private static String written(List<String> cells, String separator, boolean quotesAll) {
+        return cells.stream()
+                .map(cell -> quotesAll || cell.contains(separator) || cell.contains("\"") || cell.contains("\n")
+                        ? '"' + cell.replace("\"", "\"\"") + '"'
+                        : cell)
+                .collect(Collectors.joining(separator));
+    }
+
+    @Test
+    void withoutQuotesAroundItTheLastFieldTakesTheRestOfTheLine() throws IOException {
+        assertThat(read("%k,%v", 0, """
+                        1,{"a":"x","b":["y",","]}
+                        2,"Hello" she said
+                        3,a 5" nail
+                        4,a lamp,9.90
+                        5, "a lamp" ,
+                        ,,
+                        6,"a lamp",9.90
+                        "7" x,a lamp
+                        """))
+                .containsExactly(
+                        "1|{\"a\":\"x\",\"b\":[\"y\",\",\"]}",
+                        "2|\"Hello\" she said",
+                        "3|a 5\" nail",
+                        "4|a lamp,9.90 (several)",
+                        "5|a lamp",
+                        "7: it has 3 cells, and the format 2; --columns chooses some by their titles",
+                        "8: its cell 1 goes on after its closing quote; a quote between quotes is written twice");
+        assertThat(read("%k %v", 0, "1 \"no table\n2 \"a\"")).containsExactly("1|\"no table", "2|\"a\"");
+    }
+
+    @Test
+    void titlesAreFoundAfterWhatStandsBeforeThem() throws IOException {
+        String file = "sep=;\nGoods, December\n\n\"Price\nin EUR\"; WHAT ;id;\n9,90;a lamp;17;\n;;;\n5;a chair;\n";
+
+        assertThat(read(BY_TITLES, 0, file)).containsExactly("17|a lamp", "|a chair");
+        assertThat(read(BY_TITLES, 6, file)).as("going on").containsExactly("|a chair");
+        assertThat(read("body=price in eur", 1, file)).containsExactly("|9,90", "|5");
+    }
+
+    @Test
+    void aRowThatDoesNotFitTheTitlesIsRefused() throws IOException {
+        assertThat(read(BY_TITLES, 0, "id,what\n1\n2,a lamp, red\n\uFEFFid,what\n3,a chair,\n"))
+                .containsExactly(
+                        "2: it has 1 cell, and line 1 has 2 titles",
+                        "3: it has 3 cells, and line 1 has 2 titles; a cell with the separator in it stands between quotes",
+                        "4: it repeats the titles",
+                        "3|a chair");
+    }
+
+    @Test
+    void titlesThatAreMissingOrNotClearAreRefusedBeforeAnythingIsSent() {
+        assertThatThrownBy(() -> read(BY_TITLES, 0, "nr,what\n1,a"))
+                .hasMessageContainingAll("'id', 'what'", "line 1 is: nr,what");
+        assertThatThrownBy(() -> read(BY_TITLES, 0, "id,what,What\n")).hasMessageContaining("'what' twice");
+        for (long skipped : new long[] {0, 1}) {
+            assertThatThrownBy(() -> read("%k,%v", skipped, "sep=,\nid,what\n1,a"))
+                    .hasMessageContaining("--skip-lines 2");
+        }
+        for (String wrong : List.of("", "key=id", "body", "body=", "body=a,body=b", "body=a,price=b")) {
+            assertThatThrownBy(() -> Columns.wanted(wrong)).as(wrong).hasMessageContaining("key=id,body=what");
+        }
+        assertThat(Columns.wanted("body=Price, net,tag=b").values()).containsExactly("b", "price, net");
+    }
+
+    /** The lines after it would become a part of its cell. */
+    @Test
+    void aQuoteThatIsNotClosedEndsTheReading() {
+        for (String how : List.of("%k,%v", BY_TITLES)) {
+            assertThatThrownBy(() -> read(how, 1, "id,what\n1,\"a lamp\n2,a chair\n"))
+                    .hasMessage("line 2 cannot be read: the quote before its cell 2 is not closed (read up to line 3)");
+            assertThatThrownBy(() -> read(how, 1, "id,what\n1,\"a lamp\n2,\"a chair\"\n3,a bed"))
+                    .hasMessageStartingWith("line 2 cannot be read: its cell 2 goes on after its closing quote");
+            assertThatThrownBy(() -> read(how, 1, "id,what\n1,\"" + ("x".repeat(1 << 20) + "\n").repeat(9)))
+                    .hasMessageEndingWith("(read up to line 5)");
+        }
+    }
+
+    @Test
+    void lettersOfAnotherEncodingAreNotLost() throws IOException {
+        byte[] file = "id,what\nMüller,a\n1,grün".getBytes(ISO_8859_1);
+
+        assertThat(read("%k,%v", 1, file).get(0)).startsWith("2: its key is not UTF-8");
+        assertThat(read("%g %v", 0, "Müller a".getBytes(ISO_8859_1)).get(0))
+                .startsWith("1: its message group is not UTF-8");
+        assertThat(read(BY_TITLES, 0, file).get(1)).startsWith("3: its body is not UTF-8");
+    }
+}
