@@ -58,7 +58,7 @@ class ConsoleIT {
     private static final String BADLY_SHOWN = """
             [...[...document.querySelectorAll('main .name')].filter(name => {
               getSelection().selectAllChildren(name);
-              return name.offsetWidth && String(getSelection()) !== name.textContent;
+              return name.offsetWidth && String(getSelection()).trim() !== name.textContent.trim();
             }), ...[...document.querySelectorAll('main .scroll, main td:not(.wide)')].filter(box => box.scrollWidth > box.clientWidth + 1)]
               .map(node => node.textContent).join(', ')
             """;
