@@ -203,10 +203,9 @@ class ConsoleIT {
 
     @Test
     void timesAreShownAndTypedInTheZoneOfTheReader() throws Exception {
-        Instant stored = Instant.parse(new ObjectMapper()
-                .readTree(cluster.argosy("message", "list", "-o", "json", "--", "-looks"))
-                .at("/items/0/storedAt")
-                .asText());
+        browser.await("import('./door.js').then(door => door.call('messages?topic=-looks'))"
+                + ".then(answer => !!(window.stored = answer.messages?.[0]?.storedAt))");
+        Instant stored = Instant.parse(browser.evaluate("stored"));
         OffsetDateTime there = stored.atZone(ZONE).toOffsetDateTime();
         assertThat(show("messages?topic=-looks"))
                 .contains(there.format(DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT)));
