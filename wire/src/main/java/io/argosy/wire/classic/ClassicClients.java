@@ -43,6 +43,9 @@ public final class ClassicClients implements SecondProtocol {
     private static final String ACCESS_KEY = "AccessKey";
     private static final String SIGNATURE = "Signature";
 
+    /** Fields by which a client proves its user. */
+    static final Set<String> OF_KEYS = Set.of(ACCESS_KEY, SIGNATURE, "SecurityToken");
+
     /** Takes one kind of request; runs on the connection's thread and must not block. */
     @FunctionalInterface
     interface Command {
@@ -126,7 +129,7 @@ public final class ClassicClients implements SecondProtocol {
         commands.put(31, pulling::oldest);
         commands.put(32, pulling::oldestTime);
         commands.put(46, pulling::check);
-        commands.put(36, sending.retries()::sendBack);
+        commands.put(Retries.SEND_BACK, sending.retries()::sendBack);
         commands.put(37, transactions::end);
         commands.put(41, Locks::lock);
         commands.put(42, Locks::unlock);

@@ -317,13 +317,24 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
         if (request.frame.isOneWay()) {
             request.written();
         } else {
-            write(answer, () -> {
-                request.written();
-                heldBytes.addAndGet(-request.frame.heldBytes());
-                if (unanswered.decrementAndGet() == 0) {
-                    leaving.ifPresent(this::leave);
-                }
-            });
+            write(answer, () -> finished(request));
+        }
+    }
+
+    /** The client waits until its own time is over. */
+    void leaveUnanswered(Request request) {
+        if (request.frame.isOneWay()) {
+            request.written();
+        } else {
+            later(0, () -> finished(request));
+        }
+    }
+
+    private void finished(Request request) {
+        request.written();
+        heldBytes.addAndGet(-request.frame.heldBytes());
+        if (unanswered.decrementAndGet() == 0) {
+            leaving.ifPresent(this::leave);
         }
     }
 

@@ -31,6 +31,11 @@ final class Language {
         return name.equals("JAVA") || name.equals("GO");
     }
 
+    /** Whether clients do not look at the code of the answer when they send a message back: those in Go, up to 2.1.2. */
+    static boolean takesAnyAnswerForSuccess(int number) {
+        return name(number).equals("GO");
+    }
+
     /** For instance {@code 4.9.8}, of 409. */
     static String version(int ordinal) {
         int digits = 490 + (ordinal - OF_490) / 2;

@@ -34,6 +34,8 @@ final class Replies {
         if (!asker.takesMore()) {
             throw new Result.Refused(Result.BUSY, "the client " + to + " has not read what came before, send again");
         }
+        // With them the client that asked could send this frame again, in the name of the other one.
+        fields.keySet().removeAll(ClassicClients.OF_KEYS);
         fields.put("bornHost", request.connection.client().address());
         fields.put("storeHost", "0.0.0.0:0");
         fields.put("storeTimestamp", Long.toString(clock.millis()));

@@ -154,6 +154,16 @@ final class Request {
             } else {
                 connection.end();
             }
+        } else if (frame.code() == Retries.SEND_BACK
+                && code != Result.DONE
+                && Language.takesAnyAnswerForSuccess(frame.language())) {
+            // It would go on behind a message of which there is no copy. Without an answer it keeps the message, and tries again.
+            log.debug(
+                    "what a classic consumer failed on is not taken back group={} address={} reason={}",
+                    textOr("group", ""),
+                    connection.client().address(),
+                    why);
+            connection.leaveUnanswered(this);
         } else {
             connection.answer(this, frame.answer(code, why, fields, body));
         }

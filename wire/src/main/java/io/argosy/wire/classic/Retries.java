@@ -28,6 +28,9 @@ import java.util.function.LongSupplier;
  */
 final class Retries {
 
+    /** The request of a consumer that has failed on a message. */
+    static final int SEND_BACK = 36;
+
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
     /** As clients have it, if they say nothing else. */

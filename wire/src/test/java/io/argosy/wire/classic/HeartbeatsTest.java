@@ -179,7 +179,9 @@ class HeartbeatsTest {
                     Map.of("AccessKey", "other", "properties", Properties.text(Map.of(Properties.REPLY_TO, to))),
                     "because");
 
-            assertThat(shop.next().body().toStringUtf8()).isEqualTo("because");
+            Frame pushed = shop.next();
+            assertThat(pushed.body().toStringUtf8()).isEqualTo("because");
+            assertThat(pushed.fields()).doesNotContainKey("AccessKey");
         }
     }
 
