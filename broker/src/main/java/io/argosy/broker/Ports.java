@@ -202,6 +202,7 @@ final class Ports {
                         finder.thread(),
                         replica.ground.clock),
                 finder,
+                group -> state.progress().settings(group).attempts().orElse(SettingsPolicy.DEFAULT.deliveryAttempts()),
                 () -> admin.join().forUsers(),
                 // Older leaders and replicas take some of their requests for others.
                 () -> state.features().lacks(Feature.USERS_OF_CLIENTS));

@@ -157,6 +157,11 @@ public final class ClientRights implements Access, ClassicKeys {
     }
 
     @Override
+    public boolean mayManage(String user, String group) {
+        return table.allows(user, Right.to(Action.MANAGE, Resource.GROUP, group));
+    }
+
+    @Override
     public boolean mayRead(String user, String topic) {
         return may(user, Action.SUBSCRIBE, topic);
     }

@@ -48,6 +48,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 
 /**
  * Everything a broker does for official clients, wired: put {@link #relayService} on the guarded peer port, then
@@ -118,6 +119,7 @@ public final class ClientPlaneServer implements AutoCloseable {
             QueueEnds ends,
             Tickets tickets,
             MessageFinder finder,
+            ToIntFunction<String> attempts,
             Supplier<ServerServiceDefinition> operators,
             Supplier<Optional<String>> closed) {}
 
@@ -160,6 +162,7 @@ public final class ClientPlaneServer implements AutoCloseable {
                         their.ends(),
                         their.tickets(),
                         their.finder(),
+                        their.attempts(),
                         their.operators(),
                         their.closed(),
                         parts.clock())));

@@ -106,6 +106,7 @@ public final class NameServerPlane implements AutoCloseable {
                         QueueEnds.NONE,
                         Tickets.NONE,
                         MessageFinder.NONE,
+                        group -> 0,
                         () -> ServerServiceDefinition.builder("none").build(),
                         Optional::empty,
                         clock)))

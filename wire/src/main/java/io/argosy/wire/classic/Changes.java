@@ -19,9 +19,11 @@ import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.SeekGroupResponse;
 import io.argosy.proto.v1.SoughtQueue;
 import io.argosy.proto.v1.TopicPermission;
+import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.name.ResourceNames;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -56,12 +58,14 @@ final class Changes {
         String name = request.text("topic");
         int queues = (int) Math.max(request.numberOr("readQueueNums", 0), request.numberOr("writeQueueNums", 0));
         TopicPermission permission = permission((int) request.numberOr("perm", 6));
+        TopicType type = type(request.textOr("attributes", ""));
         change(
                 request,
                 AdminGrpc.getCreateTopicMethod(),
                 CreateTopicRequest.newBuilder()
                         .setName(name)
                         .setQueueCount(queues)
+                        .setType(type)
                         .build(),
                 CreateTopicResponse.parser(),
                 CreateTopicResponse::getStatus,
@@ -79,12 +83,23 @@ final class Changes {
                                     .setName(name)
                                     .setQueueCount(isNew ? 0 : queues)
                                     .setPermission(permission)
+                                    .setType(type)
                                     .build(),
                             AlterTopicResponse.parser(),
                             AlterTopicResponse::getStatus,
                             AdminCode.ADMIN_CODE_OK,
                             altered -> request.done(Map.of()));
                 });
+    }
+
+    /** @param attributes such as {@code +message.type=FIFO}, with commas; topics of type normal take all other kinds of messages */
+    private static TopicType type(String attributes) {
+        String named = '+' + Tools.TYPE + '=';
+        return Arrays.stream(attributes.split(",", -1))
+                .filter(attribute -> attribute.startsWith(named))
+                .map(type -> type.equals(named + "FIFO") ? TopicType.TOPIC_TYPE_FIFO : TopicType.TOPIC_TYPE_NORMAL)
+                .findFirst()
+                .orElse(TopicType.TOPIC_TYPE_UNSPECIFIED);
     }
 
     private static TopicPermission permission(int bits) {
@@ -165,6 +180,7 @@ final class Changes {
                 done);
     }
 
+    /** The dashboard deletes it under each name of the broker group. */
     void deleteGroup(Request request) {
         change(
                 request,
@@ -174,7 +190,7 @@ final class Changes {
                         .build(),
                 DeleteGroupResponse.parser(),
                 DeleteGroupResponse::getStatus,
-                AdminCode.ADMIN_CODE_OK,
+                AdminCode.ADMIN_CODE_NOT_FOUND,
                 deleted -> request.done(Map.of()));
     }
 

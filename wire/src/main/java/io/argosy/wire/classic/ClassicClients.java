@@ -19,6 +19,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import java.time.InstantSource;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -30,6 +31,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
 /** The door for classic clients, on the same port as official ones. */
@@ -60,6 +62,7 @@ public final class ClassicClients implements SecondProtocol {
      * @param self id of this replica; 0 for a name server
      * @param services as the port has them for official clients, over bytes
      * @param namespaces that are kept apart
+     * @param attempts that a consumer group has for a message, by its full name
      * @param operators calls of operators, for users with rights; asked when there is one
      * @param closed why clients are not taken yet, looked up for each request; empty if they are
      */
@@ -72,6 +75,7 @@ public final class ClassicClients implements SecondProtocol {
             QueueEnds ends,
             Tickets tickets,
             MessageFinder finder,
+            ToIntFunction<String> attempts,
             Supplier<ServerServiceDefinition> operators,
             Supplier<Optional<String>> closed,
             InstantSource clock) {
@@ -137,7 +141,7 @@ public final class ClassicClients implements SecondProtocol {
         commands.put(Sending.REPLY_SHORT, replies::reply);
         commands.put(12, searches::search);
         commands.put(33, searches::byPlace);
-        tools = new Tools(parts.routes, parts.clock);
+        tools = new Tools(parts.routes, parts.attempts, parts.clock);
         commands.put(106, tools::brokers);
         commands.put(304, tools::systemTopics);
         forOperators(206, tools::topics);
@@ -148,10 +152,17 @@ public final class ClassicClients implements SecondProtocol {
         forOperators(352, tools::settingsOfGroup);
         forOperators(202, tools::topicState);
         forOperators(300, tools::groupsOfTopic);
-        forOperators(208, tools::progress);
         forOperators(343, tools::topicsOfGroup);
-        forOperators(203, tools::consumers);
-        forOperators(28, tools::replica);
+        Figures figures = new Figures(tools, leads, parts.clock);
+        forOperators(26, figures::configuration);
+        forOperators(28, figures::replica);
+        forOperators(208, figures::progress);
+        forOperators(315, figures::rate);
+        ClientsForTools seen = new ClientsForTools(this, searches, parts.keys);
+        forOperators(203, seen::consumers);
+        forOperators(204, seen::producers);
+        forOperators(ClientsForTools.STATE, seen::state);
+        forOperators(ClientsForTools.DELIVER, seen::deliver);
         Changes changes = new Changes(tools, leads);
         forOperators(17, changes::topic);
         forOperators(215, changes::deleteTopic);
@@ -205,6 +216,11 @@ public final class ClassicClients implements SecondProtocol {
     /** The client of that name, if it is connected here. */
     Optional<ClassicConnection> connected(ClientName name) {
         return Optional.ofNullable(connections.get(name));
+    }
+
+    /** Of all clients that have said their names. */
+    Collection<ClassicConnection> connections() {
+        return connections.values();
     }
 
     boolean isNameServer() {
@@ -351,7 +367,8 @@ public final class ClassicClients implements SecondProtocol {
         if (operators == null) {
             throw new Result.Refused(
                     Result.UNKNOWN_CODE,
-                    "a name server does not answer this: ask a broker, which knows the routes, too");
+                    "a name server does not answer this: give the tool the addresses of replicas, such as host:10911,"
+                            + " in place of this one");
         }
         return (ServerMethodDefinition<ByteString, ByteString>) operators;
     }

@@ -17,7 +17,10 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelOutboundHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
 import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
+import java.net.Inet4Address;
+import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -108,6 +111,14 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
 
     ClientConnection client() {
         return connection;
+    }
+
+    /** Where the client has reached this server, as messages name a host; 0 if that is no address of IPv4. */
+    long host() {
+        return context().channel().localAddress() instanceof InetSocketAddress local
+                        && local.getAddress() instanceof Inet4Address address
+                ? (long) ByteBuffer.wrap(address.getAddress()).getInt() << Integer.SIZE | local.getPort()
+                : 0;
     }
 
     Sessions sessions() {
@@ -347,9 +358,11 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
         int opaque = opaques.incrementAndGet();
         asked.put(opaque, answered);
         writeCounted(Frame.request(code, opaque, false, fields, body));
+        Frame silence = Frame.request(code, opaque, false, Map.of(), ByteString.EMPTY)
+                .answer(Result.ERROR, "the client did not answer in time", Map.of(), ByteString.EMPTY);
         later(ANSWER_NANOS, () -> {
             if (asked.remove(opaque, answered)) {
-                answered.accept(Frame.request(Result.ERROR, opaque, false, Map.of(), ByteString.EMPTY));
+                answered.accept(silence);
             }
         });
     }

@@ -57,6 +57,11 @@ public interface ClassicKeys {
         return true;
     }
 
+    /** A right of operators, which counts also while access control is off. */
+    default boolean mayManage(String user, String group) {
+        return false;
+    }
+
     boolean mayRead(String user, String topic);
 
     boolean mayWrite(String user, String topic);

@@ -41,4 +41,11 @@ final class Language {
         int digits = 490 + (ordinal - OF_490) / 2;
         return digits < 300 ? "" : digits / 100 + "." + digits / 10 % 10 + "." + digits % 10;
     }
+
+    /** The other way; that of this server for a version of another form. */
+    static int ordinal(String version) {
+        return version.matches("[3-9]\\.\\d\\.\\d")
+                ? OF_490 + 2 * (Integer.parseInt(version.replace(".", "")) - 490)
+                : Frame.OUR_VERSION;
+    }
 }

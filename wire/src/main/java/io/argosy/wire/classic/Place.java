@@ -8,6 +8,9 @@ import java.util.Locale;
  */
 record Place(boolean retry, int queueId, long offset) {
 
+    /** Any replica has the message, and any may be gone: clients that ask this host for it fail at once, and then ask the cluster. */
+    static final long NO_HOST = 0;
+
     private static final int OFFSET_BITS = 46;
     private static final int QUEUE_BITS = 16;
 
@@ -22,12 +25,11 @@ record Place(boolean retry, int queueId, long offset) {
                 number & ((1L << OFFSET_BITS) - 1));
     }
 
-    /** With the address of no server: clients that ask it for a message fail at once, and then ask the cluster. */
     String offsetId() {
         return offsetId(encode());
     }
 
     static String offsetId(long number) {
-        return String.format(Locale.ROOT, "%016X%016X", 0, number);
+        return String.format(Locale.ROOT, "%016X%016X", NO_HOST, number);
     }
 }

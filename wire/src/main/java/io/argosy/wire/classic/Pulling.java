@@ -219,6 +219,7 @@ final class Pulling {
                 0,
                 own.getFlag(),
                 own.getReconsumeTimes(),
+                Place.NO_HOST,
                 new Place(StoredForm.isRetry(topic), queueId, offset).encode());
     }
 

@@ -157,7 +157,8 @@ final class Request {
         } else if (frame.code() == Retries.SEND_BACK
                 && code != Result.DONE
                 && Language.takesAnyAnswerForSuccess(frame.language())) {
-            // It would go on behind a message of which there is no copy. Without an answer it keeps the message, and tries again.
+            // It would go on behind a message of which there is no copy. Without an answer it keeps the message, and
+            // tries again.
             log.debug(
                     "what a classic consumer failed on is not taken back group={} address={} reason={}",
                     textOr("group", ""),

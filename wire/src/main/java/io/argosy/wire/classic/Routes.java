@@ -16,7 +16,9 @@ import io.argosy.wire.route.RouteSource.Place;
 import io.argosy.wire.route.RouteSource.Replica;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -114,9 +116,6 @@ final class Routes {
         for (Place place : places) {
             Group group = place.group();
             Replica first = first(group);
-            List<Replica> others = group.replicas().stream()
-                    .filter(each -> each.id() != first.id())
-                    .toList();
             List<String> addresses = new ArrayList<>();
             addresses.add(address(0, first, quoted));
             group.replicas()
@@ -125,16 +124,26 @@ final class Routes {
             int permission = permission(place.permission());
             queues.add(queue(group.name(), place.queueCount(), permission));
             if ((permission & WRITE) != 0) {
-                for (int i = 0; i < others.size(); i++) {
-                    String name = group.name() + '/' + (i + 2);
-                    Replica replica = takes(group, others.get(i)) ? others.get(i) : first;
+                furtherNames(group).forEach((name, replica) -> {
                     brokers.add(broker(name, List.of(address(0, replica, quoted))));
                     queues.add(queue(name, place.queueCount(), WRITE));
-                }
+                });
             }
         }
         return "{\"brokerDatas\":[" + String.join(",", brokers) + "],\"filterServerTable\":{},\"queueDatas\":["
                 + String.join(",", queues) + "]}";
+    }
+
+    /** Those to write, and where each leads. */
+    static Map<String, Replica> furtherNames(Group group) {
+        Replica first = first(group);
+        Map<String, Replica> names = new LinkedHashMap<>();
+        for (Replica replica : group.replicas()) {
+            if (replica.id() != first.id()) {
+                names.put(group.name() + '/' + (names.size() + 2), takes(group, replica) ? replica : first);
+            }
+        }
+        return names;
     }
 
     /** Whether the replica can be asked: it lives and takes classic clients. Where none is known to, any may. */

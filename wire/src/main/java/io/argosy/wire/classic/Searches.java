@@ -7,13 +7,18 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 /** Messages that are looked up: by key, by either of their ids, or by their place. */
 final class Searches {
 
-    /** What stands in an id that names a place; see {@link Place#offsetId}. */
-    private static final String NOWHERE = "0000000000000000";
+    /** A host and a place; see {@link Place#offsetId}. Ids that producers make have the same length. */
+    private static final Pattern OFFSET_ID = Pattern.compile("\\p{XDigit}{32}");
+
+    private static final int HOST_DIGITS = 16;
 
     private static final int MESSAGES_MAX = 64;
 
@@ -38,25 +43,31 @@ final class Searches {
             return;
         }
         if (!request.flag("_UNIQUE_KEY_QUERY")) {
-            find(request, topic, "", key, true);
-        } else if (key.length() == 2 * NOWHERE.length() && key.startsWith(NOWHERE)) {
-            at(request, topic, place(key.substring(NOWHERE.length())), false);
-        } else {
-            find(request, topic, key, "", true);
+            find(request, topic, "", key);
+            return;
         }
+        placeIn(request, key)
+                .ifPresentOrElse(
+                        // Clients compare the id that they make of host and place, unless the message has another one.
+                        place -> at(request, topic, place, found -> answer(request, topic, found, host(key), false)),
+                        () -> find(request, topic, key, ""));
     }
 
-    private static Place place(String hex) {
-        try {
-            return Place.decode(Long.parseUnsignedLong(hex, 16));
-        } catch (NumberFormatException e) {
-            throw new Result.Refused(Result.ILLEGAL, "no message has an id that ends with " + hex);
-        }
+    /** Empty unless it is an offset id that senders and consumers got, or that a search here has told. */
+    Optional<Place> placeIn(Request request, String id) {
+        return OFFSET_ID.matcher(id).matches() && (host(id) == Place.NO_HOST || host(id) == request.connection.host())
+                ? Optional.of(Place.decode(Long.parseUnsignedLong(id.substring(HOST_DIGITS), 16)))
+                : Optional.empty();
+    }
+
+    private static long host(String offsetId) {
+        return Long.parseUnsignedLong(offsetId.substring(0, HOST_DIGITS), 16);
     }
 
     /** By the number that clients take for a position. */
     void byPlace(Request request) {
-        at(request, request.text("topic"), Place.decode(request.number("offset")), true);
+        String topic = request.text("topic");
+        at(request, topic, Place.decode(request.number("offset")), found -> answer(request, topic, found));
     }
 
     private String readable(Request request, String topic) {
@@ -68,31 +79,32 @@ final class Searches {
         return full;
     }
 
-    private void find(Request request, String topic, String id, String key, boolean named) {
+    private void find(Request request, String topic, String id, String key) {
         String full = readable(request, topic);
         int max = (int) Math.max(1, Math.min(MESSAGES_MAX, request.numberOr("maxNum", MESSAGES_MAX)));
         long to = Math.min(request.numberOr("endTimestamp", Long.MAX_VALUE), clock.millis() + 1000);
         finder.find(
                 new MessageFinder.Query(full, id, key, Math.max(0, request.numberOr("beginTimestamp", 0)), to, max),
-                messages -> answer(request, topic, messages, named),
+                found -> answer(request, topic, found),
                 request::fail);
     }
 
-    private void at(Request request, String topic, Place place, boolean named) {
-        if (place.retry() != StoredForm.isRetry(topic)) {
-            answer(request, topic, List.of(), named);
-            return;
+    /** @param answer gets one message or none, on any thread */
+    void at(Request request, String topic, Place place, Consumer<List<Message>> answer) {
+        if (place.retry() == StoredForm.isRetry(topic)) {
+            finder.at(readable(request, topic), place.queueId(), place.offset(), answer, request::fail);
+        } else {
+            answer.accept(List.of());
         }
-        finder.at(
-                readable(request, topic),
-                place.queueId(),
-                place.offset(),
-                messages -> answer(request, topic, messages, named),
-                request::fail);
     }
 
-    /** @param named with the id that producers gave; without it, clients take the place for the id */
-    private static void answer(Request request, String topic, List<Message> messages, boolean named) {
+    /** With this replica as their host: tools ask there to have one delivered, and tell by it whether a group has read it. */
+    private static void answer(Request request, String topic, List<Message> messages) {
+        answer(request, topic, messages, request.connection.host(), true);
+    }
+
+    /** @param named with the id that producers gave */
+    private static void answer(Request request, String topic, List<Message> messages, long host, boolean named) {
         if (messages.isEmpty()) {
             request.answer(Result.NOT_FOUND, "no such message is stored");
             return;
@@ -112,7 +124,7 @@ final class Searches {
                     message.getSystemProperties().getQueueId(),
                     message.getSystemProperties().getQueueOffset());
             read.add(StoredForm.read(
-                    message, topic, properties, 0, own.getFlag(), own.getReconsumeTimes(), place.encode()));
+                    message, topic, properties, 0, own.getFlag(), own.getReconsumeTimes(), host, place.encode()));
             bytes += found.getSerializedSize();
         }
         request.holds(bytes);

@@ -278,6 +278,11 @@ final class Sessions {
         return whole.map(ClientName::user).orElse("");
     }
 
+    /** The group, as the client calls it, for which it is the official client of that id. */
+    synchronized Optional<String> groupOf(String clientId) {
+        return Optional.ofNullable(sessions.get(clientId)).map(session -> session.group);
+    }
+
     /** What an operator set for the consumer group. */
     synchronized Optional<Retries.GroupRules> rules(String group) {
         return Optional.ofNullable(sessions.get(clientId(group))).map(session -> session.rules);

@@ -17,8 +17,6 @@ import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.name.AttributeRules;
 import io.argosy.wire.name.ResourceNames;
-import java.net.Inet4Address;
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -254,6 +252,7 @@ final class StoredForm {
      * @param message whose body is {@link OpenBodies open}
      * @param topic as the consumer calls it
      * @param systemFlag for half messages
+     * @param host that has stored it, address and port; with the place it is the offset id
      * @param place where it is; only sent back
      */
     static ByteString read(
@@ -263,6 +262,7 @@ final class StoredForm {
             int systemFlag,
             int flag,
             int reconsumed,
+            long host,
             long place) {
         SystemProperties system = message.getSystemProperties();
         ByteString body = message.getBody();
@@ -285,7 +285,7 @@ final class StoredForm {
         out.putInt(systemFlag);
         out.putLong(millis(system.getBornTimestamp()));
         host(out, system.getBornHost());
-        out.putLong(millis(system.getStoreTimestamp())).putLong(0);
+        out.putLong(millis(system.getStoreTimestamp())).putLong(host);
         out.putInt(reconsumed).putLong(0);
         out.putInt(body.size());
         body.copyTo(out);
@@ -305,11 +305,6 @@ final class StoredForm {
             out.put((byte) Integer.parseInt(address.group(part)));
         }
         out.putInt(Integer.parseInt(address.group(5)));
-    }
-
-    /** Of a client's connection. */
-    static String host(InetSocketAddress address) {
-        return address.getAddress() instanceof Inet4Address v4 ? v4.getHostAddress() + ":" + address.getPort() : "";
     }
 
     /** A retry topic holds messages of others: a consumer that has them calls them by their first topic. */

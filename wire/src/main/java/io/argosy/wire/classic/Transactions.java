@@ -93,6 +93,7 @@ final class Transactions {
                     StoredForm.HALF,
                     own.getFlag(),
                     own.getReconsumeTimes(),
+                    Place.NO_HOST,
                     half.ticket());
             producer.tell(CHECK, fields, body);
         });

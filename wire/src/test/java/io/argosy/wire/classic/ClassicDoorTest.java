@@ -77,6 +77,7 @@ class ClassicDoorTest {
                 QueueEnds.NONE,
                 Tickets.NONE,
                 MessageFinder.NONE,
+                group -> 0,
                 () -> ServerServiceDefinition.builder("none").build(),
                 Optional::empty,
                 InstantSource.system()));

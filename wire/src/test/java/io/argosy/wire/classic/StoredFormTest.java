@@ -62,8 +62,8 @@ class StoredFormTest {
     void aConsumerReadsEachByteWhereItExpectsIt() throws IOException {
         Message message = store("TAGS", "a");
 
-        ByteBuffer in =
-                StoredForm.read(message, "t", Map.of("TAGS", "a"), 0, 42, 2, 99).asReadOnlyByteBuffer();
+        ByteBuffer in = StoredForm.read(message, "t", Map.of("TAGS", "a"), 0, 42, 2, Place.NO_HOST, 99)
+                .asReadOnlyByteBuffer();
 
         assertThat(in.getInt()).isEqualTo(in.capacity());
         assertThat(in.getInt()).isEqualTo(0xDAA320A7);

@@ -18,8 +18,8 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -49,8 +49,13 @@ final class TestDoor implements AutoCloseable {
         }
 
         @Override
+        public boolean mayManage(String user, String group) {
+            return user.equals("manager");
+        }
+
+        @Override
         public boolean mayRead(String user, String topic) {
-            return true;
+            return !topic.equals("private") || user.equals("manager");
         }
 
         @Override
@@ -62,6 +67,9 @@ final class TestDoor implements AutoCloseable {
     final ClassicClients clients;
     final ClientLimits limits = ClientLimits.of(32 << 20, 32 << 20, 100);
     volatile Optional<String> closed = Optional.empty();
+    /** How far the clock of the door is ahead. */
+    volatile Duration later = Duration.ZERO;
+
     private final Server server;
 
     private TestDoor(int self, List<ServerServiceDefinition> services, MessageFinder finder) throws Exception {
@@ -85,9 +93,10 @@ final class TestDoor implements AutoCloseable {
                 QueueEnds.NONE,
                 Tickets.NONE,
                 finder,
+                group -> group.equals("brief") ? 3 : 17,
                 () -> ServerServiceDefinition.builder("none").build(),
                 () -> closed,
-                InstantSource.system()));
+                () -> Instant.now().plus(later)));
         server = ClientPort.builder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         ServerTls.of(SelfSignedCertificate.create("test", Instant.now(), new SecureRandom())),
