@@ -12,6 +12,7 @@ import org.apache.rocketmq.acl.common.AclClientRPCHook;
 import org.apache.rocketmq.acl.common.SessionCredentials;
 import org.apache.rocketmq.client.consumer.DefaultLitePullConsumer;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
+import org.apache.rocketmq.client.consumer.MessageSelector;
 import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
 import org.apache.rocketmq.client.consumer.listener.ConsumeOrderlyStatus;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
@@ -39,6 +40,9 @@ public final class ClassicProgram {
 
     /** Clients give a call 3 s, which a process that has just started on a busy machine needs for itself. */
     private static final int TIMEOUT_MILLIS = Integer.getInteger("timeout", 20_000);
+
+    /** Between two messages of a load. */
+    private static final long PAUSE_NANOS = Long.getLong("pause", 5) * 1_000_000;
 
     private static final int ORDER_KEYS = 4;
 
@@ -78,7 +82,7 @@ public final class ClassicProgram {
         return key == null ? null : new AclClientRPCHook(new SessionCredentials(key, System.getProperty("secretKey")));
     }
 
-    private DefaultMQProducer producer(String group) throws Exception {
+    private synchronized DefaultMQProducer producer(String group) throws Exception {
         DefaultMQProducer producer = producers.get(group);
         if (producer == null) {
             producer = new DefaultMQProducer(group, hook());
@@ -180,12 +184,17 @@ public final class ClassicProgram {
     private void load(String kind, String group, String topic) throws Exception {
         Sender sender =
                 switch (kind) {
-                    case "plain" -> {
+                    case "plain", "poison" -> {
                         DefaultMQProducer producer = producer(group);
                         yield number -> {
-                            producer.send(message(topic, "plain-" + number));
-                            return "plain-" + number;
+                            producer.send(message(topic, kind + '-' + number));
+                            return kind + '-' + number;
                         };
+                    }
+                    case "request" -> {
+                        DefaultMQProducer producer = producer(group);
+                        yield number -> number + ": "
+                                + new String(producer.request(message(topic, number + ""), 3000).getBody());
                     }
                     case "ordered" -> {
                         DefaultMQProducer producer = producer(group);
@@ -217,7 +226,7 @@ public final class ClassicProgram {
                         number--; // With a selector the library sends once: the application sends again, to keep the order.
                     }
                 }
-                LockSupport.parkNanos(5_000_000);
+                LockSupport.parkNanos(PAUSE_NANOS);
             }
         });
         loads.add(load);
@@ -297,7 +306,11 @@ public final class ClassicProgram {
         consumer.setPollNameServerInterval(POLL_MILLIS);
         consumer.setMqClientApiTimeout(TIMEOUT_MILLIS);
         consumer.setMaxReconsumeTimes(Integer.getInteger("attempts", 16));
-        consumer.subscribe(topic, tags);
+        if (Boolean.getBoolean("broadcast")) {
+            // The type has another package in each version.
+            consumer.setMessageModel(Enum.valueOf(consumer.getMessageModel().getDeclaringClass(), "BROADCASTING"));
+        }
+        consumer.subscribe(topic, tags.startsWith("sql:") ? MessageSelector.bySql(tags.substring(4)) : MessageSelector.byTag(tags));
         if (orderly) {
             consumer.registerMessageListener((MessageListenerOrderly) (messages, context) -> {
                 messages.forEach(message -> got(group, message));

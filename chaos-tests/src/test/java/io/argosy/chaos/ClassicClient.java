@@ -26,6 +26,9 @@ import javax.tools.ToolProvider;
 /** An application with an unchanged {@code rocketmq-client} of one version, in a process of its own; {@code ClassicProgram} is it. */
 final class ClassicClient implements AutoCloseable {
 
+    /** As a version: {@code SpringProgram} with the starter 2.3.1, whose libraries are fetched when it is first started. */
+    static final String SPRING = "spring";
+
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private final String what;
@@ -61,7 +64,7 @@ final class ClassicClient implements AutoCloseable {
                 program + ":" + libraries(version) + "/*"));
         Arrays.stream(properties).forEach(property -> command.add("-D" + property));
         command.add("-Duser.home=" + TestCluster.required("argosy.work"));
-        command.add("ClassicProgram");
+        command.add(program(version));
         command.add(servers);
         try {
             ClassicClient client = new ClassicClient(
@@ -98,6 +101,15 @@ final class ClassicClient implements AutoCloseable {
             Files.writeString(home.resolve("conf/logback_tools.xml"), "<configuration/>");
             Files.writeString(
                     home.resolve("conf/tools.yml"), "accessKey: " + accessKey + "\nsecretKey: " + secretKey + "\n");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return run(command);
+    }
+
+    /** What the program printed until its end. */
+    private static String run(List<String> command) {
+        try {
             Process process =
                     new ProcessBuilder(command).redirectErrorStream(true).start();
             process.getOutputStream().close();
@@ -118,10 +130,33 @@ final class ClassicClient implements AutoCloseable {
                 .resolve(version);
     }
 
+    private static Path sources() {
+        return Path.of(TestCluster.required("argosy.home")).resolve("chaos-tests/src/test/resources/classic");
+    }
+
+    private static String program(String version) {
+        return version.equals(SPRING) ? "SpringProgram" : "ClassicProgram";
+    }
+
+    private static void fetchSpring() {
+        String output = run(List.of(
+                "mvn",
+                "-B",
+                "-f",
+                sources().resolve("spring/pom.xml").toString(),
+                "dependency:copy-dependencies",
+                "-DoutputDirectory=" + libraries(SPRING)));
+        if (!output.contains("BUILD SUCCESS")) {
+            throw new AssertionError("the Spring starter cannot be fetched:\n" + output);
+        }
+    }
+
     private static Path compile(String version) {
         Path classes = Path.of(TestCluster.required("argosy.work")).resolve("classic-program-" + version);
-        Path source = Path.of(TestCluster.required("argosy.home"))
-                .resolve("chaos-tests/src/test/resources/classic/ClassicProgram.java");
+        Path source = sources().resolve(program(version) + ".java");
+        if (version.equals(SPRING)) {
+            fetchSpring();
+        }
         try (Stream<Path> jars = Files.list(libraries(version))) {
             Files.createDirectories(classes);
             ByteArrayOutputStream problems = new ByteArrayOutputStream();
