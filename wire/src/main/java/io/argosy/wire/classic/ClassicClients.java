@@ -123,7 +123,7 @@ public final class ClassicClients implements SecondProtocol {
         commands.put(34, request -> request.connection.sessions().heartbeat(request));
         commands.put(35, request -> request.connection.sessions().unregister(request));
         commands.put(38, request -> request.connection.sessions().members(request));
-        Pulling pulling = new Pulling(parts.self, parts.routes, parts.namespaces, parts.ends);
+        Pulling pulling = new Pulling(parts.self, parts.routes, parts.namespaces, parts.ends, parts.clock);
         commands.put(11, pulling::pull);
         commands.put(361, pulling::pull);
         commands.put(Pulling.COMMITTED, pulling::committed);

@@ -69,6 +69,7 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
     private final ClientConnection connection;
     private final Optional<String> refusal;
     private final Sessions sessions;
+    private final Guests guests = new Guests();
 
     private final Set<FrameCall> calls = ConcurrentHashMap.newKeySet();
     /** Requests of this server that the client has not answered. */
@@ -92,7 +93,9 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
     private int refusedCode;
     private String refusedWhy = "";
     private long skippedBytes;
-    private Optional<ChannelPromise> leaving = Optional.empty();
+
+    /** Read on other threads, too. */
+    private volatile Optional<ChannelPromise> leaving = Optional.empty();
 
     ClassicConnection(ClassicClients clients, ClientConnection connection, Optional<String> refusal) {
         this.clients = clients;
@@ -119,6 +122,10 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
                         && local.getAddress() instanceof Inet4Address address
                 ? (long) ByteBuffer.wrap(address.getAddress()).getInt() << Integer.SIZE | local.getPort()
                 : 0;
+    }
+
+    Guests guests() {
+        return guests;
     }
 
     Sessions sessions() {
@@ -449,9 +456,21 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
         return clients.headers(request, sessions.clientId(group));
     }
 
-    /** @return ends the watch */
+    /** The port stops: the connection ends when all requests are answered. */
+    boolean isLeaving() {
+        return leaving.isPresent();
+    }
+
+    /**
+     * Runs the action at once if it is leaving already.
+     *
+     * @return ends the watch
+     */
     Runnable onLeaving(Runnable action) {
         whenLeaving.add(action);
+        if (isLeaving()) {
+            action.run();
+        }
         return () -> whenLeaving.remove(action);
     }
 

@@ -25,6 +25,7 @@ import io.argosy.wire.protocol.ClientMethod;
 import io.argosy.wire.protocol.Statuses;
 import io.argosy.wire.route.RouteSource;
 import io.argosy.wire.route.RouteSource.Replica;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -69,8 +70,10 @@ final class Pulling {
     private final RouteSource routes;
     private final Supplier<Namespaces> namespaces;
     private final QueueEnds ends;
+    private final InstantSource clock;
 
-    Pulling(int self, RouteSource routes, Supplier<Namespaces> namespaces, QueueEnds ends) {
+    Pulling(int self, RouteSource routes, Supplier<Namespaces> namespaces, QueueEnds ends, InstantSource clock) {
+        this.clock = clock;
         this.self = self;
         this.routes = routes;
         this.namespaces = namespaces;
@@ -112,22 +115,18 @@ final class Pulling {
                         .setNanos((int) (waitMillis % 1000) * 1_000_000))
                 .setUnknownFields(StoredForm.own(Field.newBuilder().addVarint(1)))
                 .build();
-        Runnable watched = request.connection.onLeaving(
-                () -> answer(request, Result.NOTHING_YET, topic, queueId, offset, ByteString.EMPTY, false));
-        request.onFailure(why -> {
-            watched.run();
-            request.answer(Result.ERROR, why);
-        });
+        request.whenWritten(request.connection.onLeaving(
+                () -> answer(request, Result.NOTHING_YET, topic, queueId, offset, ByteString.EMPTY)));
+        if (request.isAnswered()) {
+            return;
+        }
         request.call(
                 ClientMethod.PULL_MESSAGE,
                 group,
                 pull,
                 java.time.Duration.ofMillis(waitMillis).plusSeconds(10),
                 PullMessageResponse.parser(),
-                answers -> {
-                    watched.run();
-                    pulled(request, topic, queueId, offset, answers);
-                });
+                answers -> pulled(request, topic, queueId, offset, answers));
     }
 
     /** As the client said in its last heartbeat, or says now. */
@@ -224,30 +223,30 @@ final class Pulling {
     }
 
     private void answer(Request request, int code, String topic, int queueId, long next, ByteString messages) {
-        answer(request, code, topic, queueId, next, messages, true);
-    }
-
-    /** @param here whether this replica can be asked next */
-    private void answer(
-            Request request, int code, String topic, int queueId, long next, ByteString messages, boolean here) {
         QueueEnds.Ends now = ends.of(namespaces.get().full(request.namespace(), topic), queueId);
         Map<String, String> fields = new HashMap<>();
         fields.put("nextBeginOffset", Long.toString(next));
         fields.put("minOffset", Long.toString(now.min()));
         fields.put("maxOffset", Long.toString(Math.max(next, now.max())));
-        fields.put("suggestWhichBrokerId", Integer.toString(turn(queueId, here)));
+        fields.put("suggestWhichBrokerId", Integer.toString(turn(request.connection, queueId)));
         request.answer(code, code == Result.DONE ? "" : "no message", fields, messages);
     }
 
     /** The replica to ask next: each has its queues, so that the death of one stops only some of them. */
-    private int turn(int queueId, boolean here) {
+    private int turn(ClassicConnection connection, int queueId) {
+        boolean here = !connection.isLeaving();
         List<Replica> living = routes.ownGroups().stream()
                 .findFirst()
                 .map(group -> group.replicas().stream()
                         .filter(replica -> Routes.takes(group, replica) && (here || replica.id() != self))
                         .toList())
                 .orElse(List.of());
-        return living.isEmpty() ? 0 : living.get(queueId % living.size()).id();
+        if (living.isEmpty()) {
+            return 0;
+        }
+        int turn = living.get(Math.floorMod(queueId, living.size())).id();
+        boolean mayStay = turn != self && living.stream().anyMatch(replica -> replica.id() == self);
+        return mayStay && connection.guests().stay(turn, clock.millis()) ? self : turn;
     }
 
     // ---- offsets ----

@@ -15,6 +15,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.stub.StreamObserver;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -146,6 +147,27 @@ class BrokerDoorTest {
             assertThat(client.ask(ROUTE, Map.of("topic", "t"), "").body().toStringUtf8())
                     .contains("{\"0\":\"b2:10911\",\"1\":\"b2:10911\",\"2\":\"b2:10911\",\"3\":\"b3:10911\"}")
                     .doesNotContain("b1");
+        }
+    }
+
+    /** Replica 3 may have sent it here, and have closed its port. */
+    @Test
+    void aPullOfAnotherReplicasTurnIsNotSentBackAtOnce() throws Exception {
+        broker.has(1);
+        Map<String, String> ofThree = new HashMap<>(QUESTION);
+        ofThree.put("queueId", "1");
+        try (TestDoor two = TestDoor.open(
+                        2,
+                        List.of(ServerInterceptors.useMarshalledMessages(
+                                broker.bindService(), RawBytesMarshaller.INSTANCE)));
+                TestDoor.Client client = two.connect()) {
+            List<String> asked = new ArrayList<>();
+            for (long millis : List.of(0L, Guests.STAY_MILLIS, Guests.GONE_MILLIS)) {
+                two.later = Duration.ofMillis(millis);
+                asked.add(client.ask(PULL, ofThree, "").fields().get("suggestWhichBrokerId"));
+            }
+
+            assertThat(asked).containsExactly("2", "3", "2");
         }
     }
 
