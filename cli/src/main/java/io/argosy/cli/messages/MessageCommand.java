@@ -11,6 +11,7 @@ import io.argosy.cli.connection.OnCluster;
 import io.argosy.cli.messages.MessageFinder.Result;
 import io.argosy.cli.messages.ShownMessage.Content;
 import io.argosy.cli.output.ControlCharacters;
+import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.FindMessagesRequest;
 import io.argosy.wire.name.ShownName;
 import java.util.Comparator;
@@ -72,6 +73,7 @@ public final class MessageCommand extends CommandGroup {
             try (AdminClient admin = common.admin()) {
                 return new MessageFinder(admin, new EachBrokerGroup(common), common.timeout())
                         .find(
+                                admin.groups(),
                                 FindMessagesRequest.newBuilder()
                                         .setMessageId(wanted)
                                         .build(),
@@ -203,9 +205,10 @@ public final class MessageCommand extends CommandGroup {
             Result result;
             boolean told = true;
             try (AdminClient admin = common.admin()) {
-                result = new MessageFinder(admin, each, common.timeout()).find(request.build(), limit);
+                List<Group> groups = admin.groups();
+                result = new MessageFinder(admin, each, common.timeout()).find(groups, request.build(), limit);
                 if (request.getTopic().isEmpty()) {
-                    told = print(common, Whereabouts.of(result.messages(), admin, common.timeout()));
+                    told = print(common, Whereabouts.of(result.messages(), admin, groups, common.timeout()));
                 } else {
                     common.output().list("Message", result.messages(), ShownMessage.FIELDS);
                 }

@@ -81,13 +81,13 @@ final class MessageFinder {
     }
 
     /** Up to the limit, in the order of their times. */
-    Result find(FindMessagesRequest request, int limit) {
+    Result find(List<Group> groups, FindMessagesRequest request, int limit) {
         long endNanos = System.nanoTime() + patience.toNanos();
         List<ShownMessage> messages = new ArrayList<>();
         boolean whole = true;
         long readBytes = 0;
         long diskBytes = 0;
-        for (Part<Result> part : each.ask(admin, admin.groups(), group -> find(group, request, limit, endNanos))) {
+        for (Part<Result> part : each.ask(admin, groups, group -> find(group, request, limit, endNanos))) {
             messages.addAll(part.answer().messages);
             whole &= part.answer().whole;
             readBytes += part.answer().readBytes;

@@ -32,9 +32,9 @@ record Whereabouts(ShownMessage message, Optional<List<Outcome>> outcomes) {
             .json("outcomes", found -> found.outcomes.map(Outcome.FIELDS::array));
 
     /** Asks for one after the other, since each is a search, until time is up. */
-    static List<Whereabouts> of(List<ShownMessage> messages, AdminClient admin, Duration patience) {
+    static List<Whereabouts> of(List<ShownMessage> messages, AdminClient admin, List<Group> asked, Duration patience) {
         long endNanos = System.nanoTime() + patience.toNanos();
-        Map<String, Group> groups = admin.groups().stream().collect(Collectors.toMap(Group::name, group -> group));
+        Map<String, Group> groups = asked.stream().collect(Collectors.toMap(Group::name, group -> group));
         List<Whereabouts> all = new ArrayList<>();
         for (ShownMessage message : messages) {
             Optional<List<Outcome>> outcomes = Optional.ofNullable(groups.get(message.brokerGroup()))
