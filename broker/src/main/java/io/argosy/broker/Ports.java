@@ -278,6 +278,7 @@ final class Ports {
                 .setChecksUsers(!replica.rights.ignoresKeys())
                 .addAllManagedByAll(replica.rights.managedByAll())
                 .addAllOlderSecrets(replica.rights.olderSecrets())
+                .addAllGauges(replica.metrics.told())
                 .setLogMaxBytes(config.raft().storage().maxBytes())
                 .setDiskFreeBytes(config.dataFolder().toFile().getUsableSpace())
                 .setDiskBytes(config.dataFolder().toFile().getTotalSpace());

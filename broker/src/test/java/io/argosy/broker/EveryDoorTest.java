@@ -37,6 +37,7 @@ import io.argosy.proto.v1.ExplainMessageRequest;
 import io.argosy.proto.v1.FetchRequest;
 import io.argosy.proto.v1.FindMessagesRequest;
 import io.argosy.proto.v1.FinishTransactionRequest;
+import io.argosy.proto.v1.ForgetTopicRequest;
 import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.ListChangesRequest;
@@ -423,6 +424,11 @@ class EveryDoorTest {
                 "ConfigureGroup",
                 Needs.TO_MANAGE,
                 ConfigureGroupRequest.newBuilder().setName(group));
+        operator(
+                rows,
+                "ForgetTopic",
+                Needs.TO_MANAGE,
+                ForgetTopicRequest.newBuilder().setGroup(group));
         operator(
                 rows,
                 "DropFilter",

@@ -8,7 +8,7 @@ import io.argosy.broker.group.GroupViews.GroupView;
 import io.argosy.broker.group.GroupViews.QueueView;
 import io.argosy.broker.leader.Proposals.Outcome;
 import io.argosy.broker.leases.AbsentFilter;
-import io.argosy.broker.session.ClientRegistry.RefusedFilter;
+import io.argosy.broker.session.GroupReading;
 import io.argosy.broker.topic.TopicView;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
@@ -19,17 +19,23 @@ import io.argosy.proto.v1.DescribeGroupResponse;
 import io.argosy.proto.v1.DropFilterRequest;
 import io.argosy.proto.v1.DropFilterResponse;
 import io.argosy.proto.v1.FailingMessage;
+import io.argosy.proto.v1.ForgetTopicRequest;
+import io.argosy.proto.v1.ForgetTopicResponse;
 import io.argosy.proto.v1.GroupFilter;
 import io.argosy.proto.v1.GroupQueueInfo;
 import io.argosy.proto.v1.ListGroupsRequest;
 import io.argosy.proto.v1.ListGroupsResponse;
 import io.argosy.proto.v1.PausedGroup;
+import io.argosy.proto.v1.RefusedFilter;
 import io.argosy.wire.session.ClientKey;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,7 +59,15 @@ final class ConsumerGroupCommands {
 
     void listGroups(ListGroupsRequest request, OperatorCall<ListGroupsResponse> call) {
         Operator operator = Operator.current();
-        List<String> after = parts.state().progress().groups().stream()
+        Map<String, GroupReading> readings = parts.leading().clients().readings();
+        SortedSet<String> all = new TreeSet<>(parts.state().progress().groups());
+        // If all that its consumers asked for was refused, nothing is stored of the group yet.
+        readings.forEach((name, reading) -> {
+            if (reading.hasRefusedFilter()) {
+                all.add(name);
+            }
+        });
+        List<String> after = all.stream()
                 .filter(name -> name.compareTo(request.getAfter()) > 0)
                 .filter(operator::seesGroup)
                 .limit(AdminAnswers.page(request.getLimit()) + 1L)
@@ -81,13 +95,13 @@ final class ConsumerGroupCommands {
         }
         call.leadOr(
                 names,
-                () -> call.answer(response.addAllFigures(figures.ofGroups(page))
+                () -> call.answer(response.addAllFigures(figures.ofGroups(page, readings))
                         .setFiguresMillis(clock.millis())
                         .build()));
     }
 
     void describeGroup(DescribeGroupRequest request, OperatorCall<DescribeGroupResponse> call) {
-        List<RefusedFilter> refused = parts.leading().clients().refusedFilters(request.getName());
+        List<RefusedFilter> refused = figures.refusedFilters(request.getName());
         // If all that its consumers asked for was refused, nothing is stored of the group yet.
         Optional<GroupView> found = parts.state()
                 .progress()
@@ -104,15 +118,8 @@ final class ConsumerGroupCommands {
                 .setName(found.get().name())
                 .addAllClientIds(clients(found.get()))
                 .setSettings(GroupSettingCommands.info(parts.state().progress().settings(request.getName())))
-                .addAllFilters(filters(found.get()));
-        for (RefusedFilter filter : refused) {
-            response.addRefusedFilters(io.argosy.proto.v1.RefusedFilter.newBuilder()
-                    .setClientId(filter.clientId())
-                    .setTopic(filter.topic())
-                    .setExpression(filter.expression())
-                    .setSql(filter.sql())
-                    .setReason(filter.reason()));
-        }
+                .addAllFilters(filters(found.get()))
+                .addAllRefusedFilters(refused);
         for (Failing message : parts.state().progress().failing(request.getName(), FAILING_OF_QUEUE_MAX)) {
             response.addFailing(FailingMessage.newBuilder()
                     .setTopic(topicName(message.topicId()))
@@ -206,22 +213,63 @@ final class ConsumerGroupCommands {
                             + "; stop them first. One that was killed counts for 2 minutes");
             return;
         }
-        parts.leading().consuming().deleteGroup(name, outcome -> {
-            if (outcome.isDone()) {
-                call.end(AdminAnswers.OK);
-            } else if (outcome instanceof Outcome.Refused<?> refused) {
-                call.refuse(
-                        AdminCode.ADMIN_CODE_FAILED_PRECONDITION, refused.why().text());
-            } else if (outcome instanceof Outcome.NotLeader) {
-                call.refuse(
-                        AdminCode.ADMIN_CODE_NO_LEADER,
-                        "the leader changed, and nothing was deleted: try again in a second");
-            } else {
-                call.refuse(
-                        AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME,
-                        "the leader changed while this was under way: 'argosy group list' shows whether it happened");
-            }
-        });
+        parts.leading().consuming().deleteGroup(name, outcome -> call.end(deleted(outcome, "argosy group list")));
+    }
+
+    /** @param command shows whether it happened */
+    private static AdminStatus deleted(Outcome<?> outcome, String command) {
+        if (outcome.isDone()) {
+            return AdminAnswers.OK;
+        }
+        if (outcome instanceof Outcome.Refused<?> refused) {
+            return AdminAnswers.status(
+                    AdminCode.ADMIN_CODE_FAILED_PRECONDITION, refused.why().text());
+        }
+        if (outcome instanceof Outcome.NotLeader) {
+            return AdminAnswers.status(
+                    AdminCode.ADMIN_CODE_NO_LEADER,
+                    "the leader changed, and nothing was deleted: try again in a second");
+        }
+        return AdminAnswers.status(
+                AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME,
+                "the leader changed while this was under way: '" + command + "' shows whether it happened");
+    }
+
+    void forgetTopic(ForgetTopicRequest request, OperatorCall<ForgetTopicResponse> call) {
+        // The group may have begun a moment ago.
+        parts.leading().consuming().whenSettled(() -> forgetSettled(request.getGroup(), request.getTopic(), call));
+    }
+
+    private void forgetSettled(String group, String topic, OperatorCall<ForgetTopicResponse> call) {
+        Optional<GroupView> found = parts.state().progress().group(group);
+        if (found.isEmpty()) {
+            call.end(noSuchGroup(group));
+            return;
+        }
+        Optional<Integer> topicId = parts.state()
+                .topics()
+                .topic(topic)
+                .map(TopicView::topicId)
+                .filter(id -> found.get().queues().stream().anyMatch(queue -> queue.topicId() == id));
+        if (topicId.isEmpty()) {
+            call.refuse(
+                    AdminCode.ADMIN_CODE_NOT_FOUND,
+                    "group " + group + " has read nothing of a topic " + topic
+                            + "; 'argosy group describe' shows its topics");
+            return;
+        }
+        GroupReading reading = parts.leading().clients().readings().get(group);
+        if (reading != null && reading.reads(topic)) {
+            call.refuse(
+                    AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+                    "a consumer of group " + group + " reads topic " + topic
+                            + ": stop it first. One that was killed counts for up to 2 minutes");
+            return;
+        }
+        log.info("a consumer group forgets a topic group={} topic={}", group, topic);
+        parts.leading()
+                .consuming()
+                .forgetTopic(group, topicId.get(), outcome -> call.end(deleted(outcome, "argosy group describe")));
     }
 
     private static AdminStatus noSuchGroup(String name) {

@@ -5,12 +5,16 @@ import io.argosy.broker.group.GroupViews.QueueView;
 import io.argosy.broker.group.TopicProgress;
 import io.argosy.broker.replicated.ReplicatedState;
 import io.argosy.broker.session.ClientRegistry;
+import io.argosy.broker.session.GroupReading;
 import io.argosy.broker.topic.TopicView;
 import io.argosy.proto.v1.GroupFigures;
+import io.argosy.proto.v1.GroupTopicFigures;
+import io.argosy.proto.v1.RefusedFilter;
 import io.argosy.proto.v1.TopicFigures;
 import io.argosy.wire.name.ResourceNames;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /** How much topics hold, and how far consumer groups are, as applied here. */
@@ -38,14 +42,14 @@ record Figures(ReplicatedState state, ClientRegistry registry) {
     }
 
     /** In the order of the names. */
-    List<GroupFigures> ofGroups(List<String> names) {
+    List<GroupFigures> ofGroups(List<String> names, Map<String, GroupReading> readings) {
         Map<String, Integer> clients = registry.countByGroup();
         return names.stream()
-                .map(name -> ofGroup(name, clients.getOrDefault(name, 0)))
+                .map(name -> ofGroup(name, clients.getOrDefault(name, 0), Optional.ofNullable(readings.get(name))))
                 .toList();
     }
 
-    private GroupFigures ofGroup(String name, int clients) {
+    private GroupFigures ofGroup(String name, int clients, Optional<GroupReading> reading) {
         GroupFigures.Builder figures =
                 GroupFigures.newBuilder().setName(name).setClients(clients).setDeadLetters(deadLetters(name));
         List<QueueView> queues =
@@ -61,7 +65,21 @@ record Figures(ReplicatedState state, ClientRegistry registry) {
             done += progress.done();
             deletedUnread += progress.deletedUnread();
             oldestMillis = TopicProgress.earlier(oldestMillis, progress.oldestMillis());
-            state.topics().topic(progress.topicId()).map(TopicView::name).ifPresent(figures::addTopics);
+            state.topics()
+                    .topic(progress.topicId())
+                    .map(TopicView::name)
+                    .ifPresent(topic -> figures.addTopics(topic)
+                            .addByTopic(GroupTopicFigures.newBuilder()
+                                    .setTopic(topic)
+                                    .setLag(progress.lag())
+                                    .setOldestUnreadMillis(
+                                            progress.oldestMillis().orElse(0))
+                                    .setInFlight(progress.inFlight())
+                                    .setSubscribed(reading.filter(read -> read.mayRead(topic))
+                                            .isPresent())));
+        }
+        if (reading.filter(GroupReading::hasRefusedFilter).isPresent()) {
+            figures.addAllRefusedFilters(refusedFilters(name));
         }
         return figures.setLag(lag)
                 .setInFlight(inFlight)
@@ -69,6 +87,18 @@ record Figures(ReplicatedState state, ClientRegistry registry) {
                 .setDeletedUnread(deletedUnread)
                 .setOldestUnreadMillis(oldestMillis.orElse(0))
                 .build();
+    }
+
+    List<RefusedFilter> refusedFilters(String group) {
+        return registry.refusedFilters(group).stream()
+                .map(filter -> RefusedFilter.newBuilder()
+                        .setClientId(filter.clientId())
+                        .setTopic(filter.topic())
+                        .setExpression(filter.expression())
+                        .setSql(filter.sql())
+                        .setReason(filter.reason())
+                        .build())
+                .toList();
     }
 
     private long deadLetters(String group) {

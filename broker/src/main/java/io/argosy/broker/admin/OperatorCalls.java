@@ -16,6 +16,7 @@ import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.DescribeTopicRequest;
 import io.argosy.proto.v1.DropFilterRequest;
 import io.argosy.proto.v1.ExplainMessageRequest;
+import io.argosy.proto.v1.ForgetTopicRequest;
 import io.argosy.proto.v1.ListClientsRequest;
 import io.argosy.proto.v1.ReportStopResponse;
 import io.argosy.proto.v1.SeekGroupRequest;
@@ -87,6 +88,11 @@ final class OperatorCalls {
                 group(Action.MANAGE, DeleteGroupRequest::getName),
                 Note.ofGroup("delete group"),
                 atLeader(Feature.SETTINGS, groups::deleteGroup));
+        row(
+                AdminGrpc.getForgetTopicMethod(),
+                group(Action.MANAGE, ForgetTopicRequest::getGroup),
+                Note.ofGroup("forget topic"),
+                atLeader(Feature.FORGET_TOPIC, groups::forgetTopic));
         row(
                 AdminGrpc.getDropFilterMethod(),
                 group(Action.MANAGE, DropFilterRequest::getGroup),

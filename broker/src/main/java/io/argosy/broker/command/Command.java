@@ -43,7 +43,9 @@ public interface Command {
         /** What the whole cluster shares. */
         REPLACE_SETTINGS(17),
         /** What an operator is about to change, or how that ended. */
-        NOTE_CHANGE(18);
+        NOTE_CHANGE(18),
+        /** A consumer group forgets one of its topics. */
+        FORGET_TOPIC(19);
 
         private final byte code;
 

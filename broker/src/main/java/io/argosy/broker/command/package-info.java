@@ -131,7 +131,7 @@
  * filters                            each: last used (8; 0: dropped), 1 if it is a condition (1), expression (2 + n)
  * </pre>
  *
- * PUBLISH_COMPACT is laid out in {@code io.argosy.wire.batch}; CONSUME and DELETE_GROUP are laid out in
+ * PUBLISH_COMPACT is laid out in {@code io.argosy.wire.batch}; CONSUME, DELETE_GROUP and FORGET_TOPIC are laid out in
  * {@code io.argosy.broker.group}.
  */
 @NullMarked

@@ -4,6 +4,7 @@ import com.google.protobuf.Parser;
 import io.argosy.broker.filter.Filter;
 import io.argosy.broker.group.AppliedProgress;
 import io.argosy.broker.group.DeleteGroup;
+import io.argosy.broker.group.ForgetTopic;
 import io.argosy.broker.group.ProgressChange;
 import io.argosy.broker.group.QueueProgress;
 import io.argosy.broker.group.QueueRef;
@@ -338,6 +339,43 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
 
     private static Outcome<?> notLeader() {
         return new Outcome.NotLeader<>(Optional.empty());
+    }
+
+    /**
+     * The group forgets the topic, after everything that was decided for it is in the log. Refused while a consumer waits
+     * for messages of it. Any thread.
+     */
+    public void forgetTopic(String group, int topicId, Consumer<Outcome<?>> answer) {
+        LiveTerm.Key key = new LiveTerm.Key(group, topicId);
+        loop.execute(() -> term.whenLeading(
+                () -> {
+                    if (term.isWaitedFor(key) || !term.suspend(key)) {
+                        answer.accept(refused("a consumer of group " + group
+                                + " waits for messages of the topic, or a seek is under way: stop it first"));
+                        return;
+                    }
+                    proposer.answer(stored -> {
+                        if (!stored.isDone()) {
+                            answer.accept(stored);
+                            term.resumeOnceStored(key, stored);
+                        } else if (term.isSuspended(key)) {
+                            proposeToForget(key, answer);
+                        } else {
+                            answer.accept(notLeader()); // Its term ended meanwhile.
+                        }
+                    });
+                },
+                () -> answer.accept(notLeader())));
+    }
+
+    private void proposeToForget(LiveTerm.Key key, Consumer<Outcome<?>> answer) {
+        parts.proposals()
+                .propose(
+                        new ForgetTopic(parts.clock().millis(), key.group(), key.topicId()),
+                        outcome -> loop.execute(() -> {
+                            term.resume(key);
+                            answer.accept(outcome);
+                        }));
     }
 
     /**

@@ -35,6 +35,9 @@ public enum Feature {
     /** Each kind of what operators do is noted in a room of its own, and that of each user apart. */
     AUDIT_ROOMS(8, "audit with room for each user"),
 
+    /** A consumer group can forget one of its topics. */
+    FORGET_TOPIC(8, "groups that forget a topic"),
+
     /** The log names the users of clients that have messages. */
     USERS_OF_CLIENTS(8, "clients that belong to users"),
 

@@ -48,6 +48,9 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
     private final Set<Group> refiltered = new LinkedHashSet<>();
     private final Set<Integer> deletedTopics = new LinkedHashSet<>();
     private final List<StoredGroup> deleted = new ArrayList<>();
+    private final Set<Forgotten> forgotten = new LinkedHashSet<>();
+
+    private record Forgotten(int groupId, int topicId) {}
 
     /**
      * Loads what the store holds.
@@ -70,6 +73,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         refiltered.clear();
         deletedTopics.clear();
         deleted.clear();
+        forgotten.clear();
         load(store);
     }
 
@@ -96,6 +100,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         return Set.of(
                 Command.Kind.CONSUME,
                 Command.Kind.DELETE_GROUP,
+                Command.Kind.FORGET_TOPIC,
                 Command.Kind.CONFIGURE_GROUP,
                 Command.Kind.KEEP_FILTERS);
     }
@@ -104,6 +109,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
     public Object sequence(Entry entry, ByteBuffer payload, long entryTimeMillis) {
         switch (Command.kindOf(payload)) {
             case DELETE_GROUP -> delete(DeleteGroup.decode(payload));
+            case FORGET_TOPIC -> forget(ForgetTopic.decode(payload));
             case CONFIGURE_GROUP -> configure(ConfigureGroup.decode(payload), entryTimeMillis);
             case KEEP_FILTERS -> keep(KeepFilters.decode(payload));
             default -> apply(ConsumeCommand.decode(payload), entryTimeMillis);
@@ -198,6 +204,20 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         deleted.add(group.stored);
     }
 
+    private synchronized void forget(ForgetTopic command) {
+        Group group = groups.get(command.group());
+        if (group != null) {
+            forget(group, command.topicId());
+            forgotten.add(new Forgotten(group.stored.groupId(), command.topicId()));
+        }
+    }
+
+    private void forget(Group group, int topicId) {
+        Optional.ofNullable(group.topics.remove(topicId)).ifPresent(queues -> touched.removeAll(queues.values()));
+        group.filters.remove(topicId);
+        group.refiltered.remove(topicId);
+    }
+
     synchronized void apply(ConsumeCommand command, long entryTimeMillis) {
         for (String name : command.groups()) {
             if (!groups.containsKey(name)) {
@@ -229,6 +249,8 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
                 ProgressStore.deleteTopic(batch, group.stored.groupId(), topicId);
             }
         }
+        forgotten.forEach(each -> ProgressStore.deleteTopic(batch, each.groupId, each.topicId));
+        forgotten.clear();
         touched.forEach(queue -> queue.persist(batch));
         refiltered.forEach(group -> group.persistFilters(batch));
         refiltered.clear();
@@ -239,11 +261,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
 
     /** Forgets what groups did in a topic that is deleted; its id is never used again. On the applier thread. */
     public synchronized void topicDeleted(int topicId) {
-        for (Group group : groups.values()) {
-            Optional.ofNullable(group.topics.remove(topicId)).ifPresent(queues -> touched.removeAll(queues.values()));
-            group.filters.remove(topicId);
-            group.refiltered.remove(topicId);
-        }
+        groups.values().forEach(group -> forget(group, topicId));
         deletedTopics.add(topicId);
     }
 

@@ -432,6 +432,11 @@ public final class LiveTerm {
         return rooms.values().stream().anyMatch(room -> room.key.group.equals(group) && !room.waiters.isEmpty());
     }
 
+    public boolean isWaitedFor(Key key) {
+        Room room = rooms.get(key);
+        return room != null && !room.waiters.isEmpty();
+    }
+
     /** What is known of the group ahead of the log is void; later calls find what is applied. */
     public void groupDeleted(String group) {
         knownGroups.remove(group);

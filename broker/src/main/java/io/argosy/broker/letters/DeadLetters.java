@@ -299,9 +299,9 @@ public final class DeadLetters {
         return leases.topics().topic(letter.getUserPropertiesOrDefault(ORIGIN_TOPIC, ""));
     }
 
-    /** As it was before it became a letter. */
+    /** As it was before it became a letter, with the number of its returns. */
     private Release back(Dead dead, TopicView origin, Message letter) {
-        Message.Builder message = letter.toBuilder();
+        Message.Builder message = Redrive.counted(letter);
         for (String property : List.of(
                 REASON,
                 FAILURE,

@@ -10,6 +10,7 @@ import io.argosy.broker.letters.DeadLetterCalls.Page;
 import io.argosy.broker.letters.DeadLetterCalls.Redriven;
 import io.argosy.broker.letters.DeadLetterCalls.Refusing;
 import io.argosy.broker.topic.TopicView;
+import io.argosy.proto.v2.Message;
 import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -29,6 +30,9 @@ import java.util.function.Consumer;
  * <p>Letters of one message group go one after the other, and after one that cannot go the rest of its group stays as well.
  */
 public final class Redrive {
+
+    /** User property of a message that was sent back: how often. A letter that has it has failed again. */
+    public static final String RETURNS = "DLQ_RETURNS";
 
     private static final long LEASE_MILLIS = 60_000;
 
@@ -125,6 +129,13 @@ public final class Redrive {
                         answer);
             }
         });
+    }
+
+    /** The letter as it goes back. What a producer may have written there counts as 0. */
+    static Message.Builder counted(Message letter) {
+        String before = letter.getUserPropertiesOrDefault(RETURNS, "0");
+        int returns = before.matches("\\d{1,9}") ? Integer.parseInt(before) : 0;
+        return letter.toBuilder().putUserProperties(RETURNS, Integer.toString(returns + 1));
     }
 
     private static boolean isAtItsEnd(Page page, int queueId) {

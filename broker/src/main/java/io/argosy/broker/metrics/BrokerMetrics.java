@@ -5,6 +5,7 @@ import io.argosy.broker.leader.WorkingMemory;
 import io.argosy.broker.quota.QuotaMeter;
 import io.argosy.broker.stream.ProduceMeter;
 import io.argosy.broker.waiting.WaitingMessages;
+import io.argosy.proto.v1.GaugeValue;
 import io.argosy.proto.v2.Code;
 import io.argosy.raft.GroupClock;
 import io.argosy.raft.RaftStatus;
@@ -18,17 +19,20 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
@@ -61,6 +65,19 @@ public final class BrokerMetrics {
     /** Refusals that are the broker's trouble and not the client's mistake: counted from 0, so that the first one shows as a rise. */
     private static final List<Code> TROUBLE =
             List.of(Code.TOO_MANY_REQUESTS, Code.HA_NOT_AVAILABLE, Code.INTERNAL_ERROR);
+
+    /** Alerts go by them, and the description of a replica has no field that tells the same. */
+    private static final Set<String> TOLD = Set.of(
+            "argosy.client.connections",
+            "argosy.client.connections.max",
+            "argosy.client.request.bytes",
+            "argosy.client.request.bytes.max",
+            "argosy.client.answer.bytes",
+            "argosy.client.answer.bytes.max",
+            "argosy.working.memory.bytes",
+            "argosy.working.memory.bytes.max",
+            "argosy.raft.follower.lag.seconds",
+            "argosy.waiting.overdue.seconds");
 
     private final MeterRegistry registry;
     private final LongSupplier nanoClock;
@@ -303,6 +320,24 @@ public final class BrokerMetrics {
                     () -> memory.of(use).bytes());
         }
         gauge("argosy.working.memory.bytes.max", "How much of it there may be in all", memory::maxBytes);
+    }
+
+    /** For operators' tools, so that they see what an alert sees. */
+    public List<GaugeValue> told() {
+        List<GaugeValue> told = new ArrayList<>();
+        registry.forEachMeter(meter -> {
+            if (meter instanceof Gauge gauge && TOLD.contains(gauge.getId().getName())) {
+                told.add(GaugeValue.newBuilder()
+                        .setName(gauge.getId().getName().replace('.', '_'))
+                        .setLabel(gauge.getId().getTags().stream()
+                                .map(Tag::getValue)
+                                .findFirst()
+                                .orElse(""))
+                        .setValue(gauge.value())
+                        .build());
+            }
+        });
+        return told;
     }
 
     /** A total that is counted elsewhere. */

@@ -514,6 +514,18 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         return counts;
     }
 
+    /** What living clients read, by group; on the leader those of all replicas. */
+    public Map<String, GroupReading> readings() {
+        Map<String, GroupReading> readings = new HashMap<>();
+        clients.forEach((clientId, client) -> {
+            if (!client.group.isEmpty() && lives(client)) {
+                GroupReading reading = readings.computeIfAbsent(client.group, first -> new GroupReading());
+                client.reads.ifPresentOrElse(reading::add, reading::addUntold);
+            }
+        });
+        return readings;
+    }
+
     /** A client gets nothing of a topic, because what it asks for is no filter. */
     public record RefusedFilter(String clientId, String topic, boolean sql, String expression, String reason) {}
 

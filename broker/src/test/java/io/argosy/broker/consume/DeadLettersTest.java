@@ -387,7 +387,9 @@ class DeadLettersTest extends ConsumersOfAGroup {
         List<Message> again = receive(false).messages();
         assertThat(again).hasSize(5).allSatisfy(message -> {
             assertThat(message.getTopic().getName()).isEqualTo("orders");
-            assertThat(message.getUserPropertiesMap()).containsOnlyKeys("number");
+            assertThat(message.getUserPropertiesMap())
+                    .containsOnlyKeys("number", "DLQ_RETURNS")
+                    .containsEntry("DLQ_RETURNS", "1");
             assertThat(message.getSystemProperties().getDeliveryAttempt()).isEqualTo(1);
         });
     }

@@ -60,6 +60,32 @@ final class DeleteGroupTest {
     }
 
     @Test
+    void aGroupThatForgetsATopicKeepsItsOtherOnesAndOtherGroupsKeepTheirs() {
+        leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
+        leader.commit(new CreateTopic(1, "u", 1, Duration.ofHours(1)));
+        read(leader, "readers");
+        read(leader, "others");
+        QueueRef forgotten = new QueueRef("readers", 1, 0);
+        QueueRef kept = new QueueRef("readers", 2, 0);
+        leader.commit(new ConsumeCommand(
+                2, List.of("readers"), List.of(new QueueChange(kept, new ProgressChange.Opened(7)))));
+        leader.commit(new KeepFilters(3, "readers", 1, List.of(new KeptFilter(false, "paid", 3))));
+
+        leader.commit(new ForgetTopic(4, "readers", 1));
+        leader.commit(new ForgetTopic(4, "nobody", 1));
+
+        for (AppliedProgress progress : List.of(leader.progress, new LeaderUnderTest(store).progress)) {
+            assertThat(progress.groups()).containsExactly("others", "readers");
+            assertThat(progress.copyOf(forgotten)).isEmpty();
+            assertThat(progress.keptFilters("readers", 1)).isEmpty();
+            assertThat(progress.copyOf(kept).orElseThrow().base()).isEqualTo(7);
+            assertThat(progress.unread(1)).extracting(GroupViews.Unread::group).containsExactly("others");
+        }
+        read(leader, "readers");
+        assertThat(new LeaderUnderTest(store).progress.copyOf(forgotten)).isPresent();
+    }
+
+    @Test
     void filtersOutliveRestartsAndGoWithTheirGroupOrTopic() {
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
         leader.commit(new CreateTopic(1, "u", 1, Duration.ofHours(1)));

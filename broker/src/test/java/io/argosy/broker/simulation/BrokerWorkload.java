@@ -23,6 +23,7 @@ import io.argosy.broker.command.Withdraw;
 import io.argosy.broker.consume.Consumers;
 import io.argosy.broker.feature.Feature;
 import io.argosy.broker.group.DeleteGroup;
+import io.argosy.broker.group.ForgetTopic;
 import io.argosy.broker.publish.CompactBatches;
 import io.argosy.broker.queue.QueueIndex;
 import io.argosy.broker.replicated.ReplicatedState;
@@ -137,7 +138,11 @@ final class BrokerWorkload implements Workload {
                     .encode();
         }
         if (dice == 12) {
-            return new DeleteGroup(operation, "g" + random.nextInt(3), random.nextInt(1000)).encode();
+            String group = "g" + random.nextInt(3);
+            int number = random.nextInt(1000);
+            return number % 2 == 0
+                    ? new DeleteGroup(operation, group, number).encode()
+                    : new ForgetTopic(operation, group, 1 + number % 3).encode();
         }
         if (dice == 13) {
             return new ConfigureGroup(operation, "g" + random.nextInt(3), settings(random)).encode();

@@ -20,6 +20,7 @@ import io.argosy.broker.command.TrimLog;
 import io.argosy.broker.command.Until;
 import io.argosy.broker.command.Withdraw;
 import io.argosy.broker.group.DeleteGroup;
+import io.argosy.broker.group.ForgetTopic;
 import io.argosy.broker.message.MessageScan;
 import io.argosy.cli.basics.CommandFailure;
 import io.argosy.cli.basics.CommandGroup;
@@ -266,6 +267,11 @@ public final class LogCommand extends CommandGroup {
                     String group = DeleteGroup.decode(payload).name();
                     body.put("consumerGroup", group);
                     yield text + group;
+                }
+                case FORGET_TOPIC -> {
+                    ForgetTopic forget = ForgetTopic.decode(payload);
+                    body.put("consumerGroup", forget.group()).put("topicId", forget.topicId());
+                    yield text + forget.group() + " topic=" + forget.topicId();
                 }
                 case KEEP_FILTERS -> {
                     KeepFilters filters = KeepFilters.decode(payload);
