@@ -33,7 +33,7 @@ final class CliFoldersTest {
             "dlq", List.of("topics", "messages"),
             "users", List.of(),
             "secrets", List.of(),
-            "cluster", List.of("users", "secrets"),
+            "cluster", List.of("users", "secrets", "groups", "dlq"),
             "servers", List.of("secrets"),
             "monitoring", List.of());
 

@@ -85,6 +85,7 @@ final class GoldenNamesTest {
                     "group seek g t --to-earliest",
                     "group skip g t --older-than 1h",
                     "group drop-filter g t a --yes",
+                    "group forget g t --yes",
                     "group delete g --yes",
                     "client list",
                     "message get 01",

@@ -4,9 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.console.Known.Group;
-import io.argosy.console.Known.Letters;
 import io.argosy.console.Known.Topic;
-import io.argosy.console.Problems.Problem;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -78,6 +76,9 @@ final class Api {
         answer.put("now", clock.millis()).put("at", known.atMillis());
         known.problem().ifPresent(problem -> answer.put("problem", problem));
         known.lacks().ifPresent(lacks -> answer.put("lacks", lacks));
+        List<Trouble> troubles = known.troubles();
+        marks(answer.putObject("marks"), troubles);
+        answer.put("down", known.down());
         if (known.cluster().isEmpty()) {
             return new Reply(known.problem().isEmpty() ? 202 : 200, answer);
         }
@@ -86,13 +87,9 @@ final class Api {
                 .orElseThrow()
                 .path("groups")
                 .forEach(group -> brokerGroups.add(group.path("name").asText()));
-        ObjectNode marks = answer.putObject("marks");
-        List<Problem> problems = Problems.of(known);
-        problems.forEach(
-                problem -> marks.put(problem.page(), marks.path(problem.page()).asInt() + 1));
         try {
             switch (page) {
-                case "overview" -> overview(answer, known, problems);
+                case "overview" -> overview(answer, known, troubles);
                 case "find" -> find(answer, known, query.getOrDefault("text", ""));
                 case "topics" -> {
                     if (thing.isEmpty()) {
@@ -125,13 +122,13 @@ final class Api {
                                         .filter(letters -> letters.known() > 0)
                                         .toList(),
                                 query,
-                                Letters::group,
-                                Comparator.comparingLong(Letters::known)
+                                LetterSum::group,
+                                Comparator.comparingLong(LetterSum::known)
                                         .reversed()
-                                        .thenComparing(Letters::group),
+                                        .thenComparing(LetterSum::group),
                                 Lists::json);
                     } else {
-                        letters(answer, known, thing);
+                        letters(answer, known, thing, query);
                     }
                 }
                 case "messages" -> {
@@ -149,7 +146,13 @@ final class Api {
                     answer.put("most", TRANSACTIONS_MAX);
                     answer.set("list", asking.json(List.of("txn", "list", "--count=" + TRANSACTIONS_MAX)));
                 }
-                case "cluster" -> answer.set("cluster", known.cluster().orElseThrow());
+                case "cluster" -> {
+                    answer.set("cluster", known.cluster().orElseThrow());
+                    ArrayNode listed = answer.putArray("troubles");
+                    troubles.stream()
+                            .filter(trouble -> trouble.kind().page() == TroubleKind.Page.CLUSTER)
+                            .forEach(trouble -> listed.add(trouble.json()));
+                }
                 case "clients" -> clients(answer, query);
                 default -> {
                     return new Reply(404, error("there is no such page"));
@@ -212,10 +215,27 @@ final class Api {
                         .put("err", Asking.reason(answer.err())));
     }
 
-    private void overview(ObjectNode answer, Known known, List<Problem> all) {
-        ArrayNode problems = answer.putArray("problems");
-        all.stream().limit(FOUND_MAX).forEach(problem -> problems.add(problem.json()));
-        answer.put("all", all.size());
+    /** For the menu, by page: how many troubles need somebody, and how bad the first of them is, which is the worst. */
+    private static void marks(ObjectNode marks, List<Trouble> troubles) {
+        for (Trouble trouble : troubles) {
+            TroubleKind kind = trouble.kind();
+            if (kind.level().needsSomebody()) {
+                ObjectNode mark = marks.withObjectProperty(TroubleKind.word(kind.page()));
+                mark.put("count", mark.path("count").asInt() + 1)
+                        .put("kind", mark.path("kind").asText(TroubleKind.word(kind.level())));
+            }
+        }
+    }
+
+    private void overview(ObjectNode answer, Known known, List<Trouble> all) {
+        ArrayNode troubles = answer.putArray("troubles");
+        Trouble.shown(all).forEach(trouble -> troubles.add(trouble.json()));
+        answer.put("more", all.size() - troubles.size())
+                .put(
+                        "needed",
+                        all.stream()
+                                .filter(trouble -> trouble.kind().level().needsSomebody())
+                                .count());
         Lists.putStates(answer, known.groups());
         ObjectNode figures = answer.putObject("figures");
         Lists.put(figures, "in", Lists.sum(known.topics(), Topic::rate));
@@ -263,8 +283,20 @@ final class Api {
         all.stream().limit(Lists.PAGE).forEach(group -> readers.add(Lists.json(group)));
     }
 
-    /** @param group may be deleted: its letters stay */
-    private void letters(ObjectNode answer, Known known, String group) throws Asking.Failure {
+    /**
+     * @param group may be deleted: its letters stay
+     * @param query {@code counted}, from the answer before: the letters are not read again while that holds
+     */
+    private void letters(ObjectNode answer, Known known, String group, Map<String, String> query)
+            throws Asking.Failure {
+        Optional<LetterSum> sum = known.lettersOf(group);
+        sum.ifPresent(letters -> answer.set("figures", Lists.json(letters)));
+        String counted = String.join(
+                " ", user, group, String.valueOf(sum.map(LetterSum::all).orElse(0L)));
+        answer.put("counted", counted);
+        if (counted.equals(query.get("counted"))) {
+            return;
+        }
         JsonNode reasons = asking.json(List.of("dlq", "reasons", "--", group));
         answer.set("letters", reasons);
         if (reasons.path("letters").asLong() > 0) {
@@ -272,7 +304,6 @@ final class Api {
                     "newest",
                     asking.json(List.of("message", "list", "--limit=" + LETTERS_SHOWN, "--", Watcher.LETTERS + group)));
         }
-        known.lettersOf(group).ifPresent(letters -> answer.set("figures", Lists.json(letters)));
     }
 
     private void group(ObjectNode answer, Known known, String name, Map<String, String> query) throws Asking.Failure {
@@ -283,7 +314,8 @@ final class Api {
             ArrayNode reasons = answer.putArray("reasons");
             JsonNode clients = clientsOf(name);
             if (seen.get().state() != GroupState.UNKNOWN) {
-                GroupReasons.of(seen.get().facts().with(GroupFacts.left(clients), answer.path("group")))
+                GroupFacts facts = seen.get().facts().with(GroupFacts.left(clients), answer.path("group"));
+                GroupTroubles.explain(facts, known.letters(), known.ofCluster())
                         .forEach(reason -> reasons.add(reason.json()));
             }
             members(answer.putObject("members"), clients);

@@ -11,6 +11,9 @@ public final class Asking {
 
     static final ObjectMapper JSON = new ObjectMapper();
 
+    /** Nothing answers. */
+    static final int NOT_REACHABLE = 3;
+
     /** A broker group is missing, or something is not healthy. */
     private static final int IN_PART = 5;
 
@@ -38,6 +41,10 @@ public final class Asking {
         /** Another try has the same outcome. */
         boolean isRefusal() {
             return REFUSED.contains(exitCode);
+        }
+
+        boolean isUnreachable() {
+            return exitCode == NOT_REACHABLE;
         }
 
         /** Of the command. */

@@ -50,6 +50,7 @@ public final class Console implements AutoCloseable {
             "/parts.js", "text/javascript; charset=utf-8",
             "/charts.js", "text/javascript; charset=utf-8",
             "/pages.js", "text/javascript; charset=utf-8",
+            "/troubles.js", "text/javascript; charset=utf-8",
             "/messages.js", "text/javascript; charset=utf-8",
             "/door.js", "text/javascript; charset=utf-8",
             "/frame.js", "text/javascript; charset=utf-8");

@@ -1,6 +1,7 @@
 package io.argosy.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -10,21 +11,16 @@ import java.util.OptionalDouble;
 /**
  * What was measured of a consumer group.
  *
- * @param lag messages that it has not read
- * @param lagSeconds age of the oldest of them
+ * @param seen at the last look
  * @param taking messages a second that it acknowledges; empty until two looks tell it
  * @param arriving messages a second that come in its topics
  * @param measuredSeconds over how long these two were measured
  * @param left consumers that ended within the last hour, the last one first
- * @param described as {@code argosy group describe -o json} prints it
+ * @param described as {@code argosy group describe -o json} prints it; missing if it was not asked
  */
 public record GroupFacts(
         String name,
-        boolean paused,
-        long lag,
-        double lagSeconds,
-        long inFlight,
-        int clients,
+        GroupSum seen,
         OptionalDouble taking,
         OptionalDouble arriving,
         double measuredSeconds,
@@ -59,9 +55,30 @@ public record GroupFacts(
         left = List.copyOf(left);
     }
 
-    GroupFacts with(List<Left> gone, JsonNode description) {
+    /** What one look at the list of groups tells. */
+    public static GroupFacts of(String name, GroupSum seen) {
         return new GroupFacts(
-                name, paused, lag, lagSeconds, inFlight, clients, taking, arriving, measuredSeconds, gone, description);
+                name, seen, OptionalDouble.empty(), OptionalDouble.empty(), 0, List.of(), MissingNode.getInstance());
+    }
+
+    /** @param seconds between the two looks that tell these rates */
+    public GroupFacts measured(OptionalDouble taken, OptionalDouble arrived, double seconds) {
+        return new GroupFacts(name, seen, taken, arrived, seconds, left, described);
+    }
+
+    public GroupFacts with(List<Left> gone, JsonNode description) {
+        return new GroupFacts(name, seen, taking, arriving, measuredSeconds, gone, description);
+    }
+
+    long lag() {
+        return seen.unread().lag();
+    }
+
+    /** Until it has caught up at this rate; empty if it never does, or has. */
+    OptionalDouble etaSeconds() {
+        return state() == GroupState.SHRINKS
+                ? OptionalDouble.of(seen.wanted().lag() / (taking.orElseThrow() - arriving.orElseThrow()))
+                : OptionalDouble.empty();
     }
 
     GroupState state() {

@@ -1,5 +1,7 @@
 package io.argosy.console;
 
+import io.argosy.console.GroupSum.Unread;
+
 /** How a consumer group does, in one word, by what was measured. */
 enum GroupState {
     /** No leader answers, or it runs an older program. */
@@ -16,10 +18,16 @@ enum GroupState {
     /** It is late, has consumers, and has taken nothing for a minute. */
     STANDS,
     /** It is late, and stays as late as it is; or how fast it reads is not known yet. */
-    LATE;
+    LATE,
+    /** It keeps up, except that a consumer gets nothing of a topic. */
+    REFUSED_FILTER,
+    /** It keeps up, except in a topic that its consumers no longer read. */
+    LEFT_TOPIC;
 
-    /** Messages that are being worked on are no delay. */
     private static final double LATE_SECONDS = 10;
+
+    /** So long messages that were handed out are no delay. Push consumers take hundreds ahead, which then wait there. */
+    private static final double IN_WORK_SECONDS = 300;
 
     /** So long a consumer may work on one message before its group stands still. */
     private static final double STANDS_SECONDS = 55;
@@ -30,13 +38,22 @@ enum GroupState {
     private static final double EQUAL_LEAST = 0.1;
 
     static GroupState of(GroupFacts facts) {
-        if (facts.paused()) {
+        GroupSum seen = facts.seen();
+        if (!seen.known()) {
+            return UNKNOWN;
+        }
+        if (seen.pause().isPresent()) {
             return PAUSED;
         }
-        if (facts.lag() <= facts.inFlight() || facts.lagSeconds() < LATE_SECONDS) {
-            return KEEPS;
+        Unread wanted = seen.wanted();
+        boolean allInWork = wanted.lag() <= wanted.inFlight();
+        if (wanted.seconds() < (allInWork ? IN_WORK_SECONDS : LATE_SECONDS)) {
+            if (!seen.refusedFilters().isEmpty()) {
+                return REFUSED_FILTER;
+            }
+            return seen.leftTopics().isEmpty() ? KEEPS : LEFT_TOPIC;
         }
-        if (facts.clients() == 0) {
+        if (seen.clients() == 0) {
             return NO_CONSUMER;
         }
         if (facts.taking().isEmpty() || facts.arriving().isEmpty()) {
@@ -45,14 +62,18 @@ enum GroupState {
         double taking = facts.taking().getAsDouble();
         double arriving = facts.arriving().getAsDouble();
         if (taking == 0) {
-            return facts.measuredSeconds() >= STANDS_SECONDS ? STANDS : LATE;
+            return !allInWork && facts.measuredSeconds() >= STANDS_SECONDS ? STANDS : LATE;
         }
-        double equal = Math.max(EQUAL_LEAST, EQUAL_SHARE * arriving);
+        double equal = arriving == 0 ? 0 : Math.max(EQUAL_LEAST, EQUAL_SHARE * arriving);
         return taking > arriving + equal ? SHRINKS : arriving > taking + equal ? GROWS : LATE;
+    }
+
+    boolean isLate() {
+        return this == LATE || this == SHRINKS || this == LEFT_TOPIC;
     }
 
     /** Somebody should look. */
     boolean isWrong() {
-        return this == NO_CONSUMER || this == GROWS || this == STANDS;
+        return this == NO_CONSUMER || this == GROWS || this == STANDS || this == REFUSED_FILTER;
     }
 }

@@ -1,6 +1,7 @@
 package io.argosy.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
@@ -11,22 +12,24 @@ import java.util.Set;
  * What the console saw of the cluster last.
  *
  * @param atMillis when
- * @param cluster as {@code argosy cluster status -o json} prints it; absent if nothing answered yet
+ * @param cluster as {@code argosy cluster status --no-groups -o json} prints it; absent if nothing answered yet
  * @param letters of all consumer groups that have a topic for dead letters, deleted ones as well
  * @param lacks which broker groups have not answered, in the command's words; empty if all have
  * @param problem why newer figures are missing; empty if they are not
+ * @param down they are missing because no broker answers
  */
 record Known(
         long atMillis,
         Optional<JsonNode> cluster,
         List<Topic> topics,
         List<Group> groups,
-        List<Letters> letters,
+        List<LetterSum> letters,
         Optional<String> lacks,
-        Optional<String> problem) {
+        Optional<String> problem,
+        boolean down) {
 
     static final Known NOTHING =
-            new Known(0, Optional.empty(), List.of(), List.of(), List.of(), Optional.empty(), Optional.empty());
+            new Known(0, Optional.empty(), List.of(), List.of(), List.of(), Optional.empty(), Optional.empty(), false);
 
     Known {
         topics = List.copyOf(topics);
@@ -34,8 +37,31 @@ record Known(
         letters = List.copyOf(letters);
     }
 
-    Known withProblem(String text) {
-        return new Known(atMillis, cluster, topics, groups, letters, lacks, Optional.of(text));
+    /** The same figures, because newer ones did not come. */
+    Known withProblem(String why, boolean noBroker) {
+        return new Known(atMillis, cluster, topics, groups, letters, lacks, Optional.of(why), noBroker);
+    }
+
+    /** Replicas may tell how they are while nothing else is known. */
+    Known withCluster(JsonNode status) {
+        return new Known(atMillis, Optional.of(status), topics, groups, letters, lacks, problem, down);
+    }
+
+    List<Trouble> ofCluster() {
+        return cluster.map(status -> Trouble.of(status.path("troubles"))).orElse(List.of());
+    }
+
+    /** All there are, the worst first. Without a broker that is the only one: what was seen before may be over. */
+    List<Trouble> troubles() {
+        if (down) {
+            return List.of(new Trouble(TroubleKind.NO_BROKER, "", problem.orElseThrow()));
+        }
+        List<Trouble> all = new ArrayList<>(ofCluster());
+        if (all.stream().noneMatch(trouble -> trouble.kind().failsStatus())) {
+            problem.or(() -> lacks).ifPresent(why -> all.add(new Trouble(TroubleKind.NOT_KNOWN, "", why)));
+        }
+        all.addAll(GroupTroubles.of(groups.stream().map(Group::facts).toList(), letters));
+        return Trouble.worstFirst(all);
     }
 
     /**
@@ -57,7 +83,8 @@ record Known(
                         .filter(each -> topicNames.contains(Watcher.LETTERS + each.group()))
                         .toList(),
                 lacks,
-                problem);
+                problem,
+                down);
     }
 
     Optional<Group> group(String name) {
@@ -68,20 +95,8 @@ record Known(
         return topics.stream().filter(topic -> topic.name().equals(name)).findFirst();
     }
 
-    Optional<Letters> lettersOf(String group) {
+    Optional<LetterSum> lettersOf(String group) {
         return letters.stream().filter(each -> each.group().equals(group)).findFirst();
-    }
-
-    /**
-     * Dead letters of a consumer group.
-     *
-     * @param waiting those that have not gone back yet; empty if that is not known
-     */
-    record Letters(String group, List<String> brokerGroups, OptionalLong waiting) {
-
-        long known() {
-            return waiting.orElse(0);
-        }
     }
 
     /**
@@ -106,7 +121,6 @@ record Known(
      * @param facts what is known of it without a question; nothing if {@code state} is unknown
      * @param brokerGroups where it has read
      * @param letters dead letters that have not gone back yet; empty if that is not known
-     * @param etaSeconds until it has caught up at this rate; empty if it never does, or has
      */
     record Group(
             String name,
@@ -115,6 +129,5 @@ record Known(
             List<String> brokerGroups,
             OptionalLong letters,
             List<String> topics,
-            OptionalDouble etaSeconds,
             Past past) {}
 }

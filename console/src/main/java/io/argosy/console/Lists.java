@@ -3,7 +3,6 @@ package io.argosy.console;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.console.Known.Group;
-import io.argosy.console.Known.Letters;
 import io.argosy.console.Known.Topic;
 import java.util.Comparator;
 import java.util.List;
@@ -101,23 +100,28 @@ final class Lists {
                 .put("state", group.state().name());
         if (known) {
             node.put("lag", facts.lag())
-                    .put("lagSeconds", facts.lagSeconds())
-                    .put("inFlight", facts.inFlight())
-                    .put("clients", facts.clients());
+                    .put("lagSeconds", facts.seen().unread().seconds())
+                    .put("inFlight", facts.seen().unread().inFlight())
+                    .put("clients", facts.seen().clients());
         } else {
             List.of("lag", "lagSeconds", "inFlight", "clients").forEach(node::putNull);
         }
         put(node, "deadLetters", group.letters());
         put(node, "taking", facts.taking());
         put(node, "arriving", facts.arriving());
-        put(node, "etaSeconds", group.etaSeconds());
+        put(node, "etaSeconds", facts.etaSeconds());
         group.topics().forEach(node.putArray("topics")::add);
         group.brokerGroups().forEach(node.putArray("brokerGroups")::add);
         return node;
     }
 
-    static ObjectNode json(Letters letters) {
-        ObjectNode node = Asking.JSON.createObjectNode().put("name", letters.group());
+    static ObjectNode json(LetterSum letters) {
+        ObjectNode node = Asking.JSON
+                .createObjectNode()
+                .put("name", letters.group())
+                .put("all", letters.all())
+                .put("failedAgain", letters.failedAgain())
+                .put("moreFailedAgain", letters.moreFailedAgain());
         put(node, "deadLetters", letters.waiting());
         letters.brokerGroups().forEach(node.putArray("brokerGroups")::add);
         return node;
@@ -128,7 +132,9 @@ final class Lists {
         node.put(
                         "wrong",
                         groups.stream().filter(group -> group.state().isWrong()).count())
-                .put("late", count(groups, GroupState.LATE))
+                .put(
+                        "late",
+                        groups.stream().filter(group -> group.state().isLate()).count())
                 .put("paused", count(groups, GroupState.PAUSED))
                 .put("unknown", count(groups, GroupState.UNKNOWN));
     }
@@ -155,10 +161,10 @@ final class Lists {
     }
 
     /** Of those that are known; empty if none of them is. */
-    static OptionalLong letters(List<Letters> all) {
+    static OptionalLong letters(List<LetterSum> all) {
         return !all.isEmpty() && all.stream().allMatch(each -> each.waiting().isEmpty())
                 ? OptionalLong.empty()
-                : OptionalLong.of(all.stream().mapToLong(Letters::known).sum());
+                : OptionalLong.of(all.stream().mapToLong(LetterSum::known).sum());
     }
 
     static <T> OptionalDouble sum(List<T> all, Function<T, OptionalDouble> of) {

@@ -21,7 +21,7 @@ final class UserSight implements Supplier<Known> {
     /** @param asking as the user */
     UserSight(Watcher watcher, Asking asking, LongSupplier nanoClock) {
         this.watcher = watcher;
-        this.cluster = new Lately(asking, List.of("cluster", "status"), nanoClock);
+        this.cluster = new Lately(asking, Watcher.STATUS, nanoClock);
         this.topics = new Lately(asking, List.of("topic", "list"), nanoClock);
         this.groups = new Lately(asking, List.of("group", "list"), nanoClock);
     }
@@ -32,10 +32,14 @@ final class UserSight implements Supplier<Known> {
         if (all.cluster().isEmpty()) {
             return all;
         }
+        if (all.down()) {
+            // No broker is there to judge what the user may see.
+            return all.only(Asking.JSON.createObjectNode(), Set.of(), Set.of());
+        }
         try {
             return all.only(cluster.json(), names(topics.json()), names(groups.json()));
         } catch (Asking.Failure e) {
-            return Known.NOTHING.withProblem(e.getMessage());
+            return Known.NOTHING.withProblem(e.getMessage(), false);
         }
     }
 

@@ -2,14 +2,12 @@ package io.argosy.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.console.Known.Group;
-import io.argosy.console.Known.Letters;
 import io.argosy.console.Known.Topic;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -39,8 +37,8 @@ final class Watcher implements AutoCloseable {
     /** Also a cluster that answers slowly, because a machine is off, is looked at so often. */
     private static final Duration PAUSE_MAX = Duration.ofSeconds(20);
 
-    /** In front of the name of a group that remembers which dead letters have gone back. */
-    private static final String REDRIVE = "%REDRIVE%";
+    /** It looks at consumer groups itself, again and again: that tells more than one look. */
+    static final List<String> STATUS = List.of("cluster", "status", "--no-groups");
 
     /** In front of the consumer group's name: the topic with its dead letters. */
     static final String LETTERS = "%DLQ%";
@@ -54,6 +52,11 @@ final class Watcher implements AutoCloseable {
 
     /** Of each consumer group in each broker group, what was seen of it last. */
     private final Map<String, JsonNode> before = new HashMap<>();
+
+    /** What the lists told of dead letters when these were counted last. */
+    private List<JsonNode> letterSigns = List.of();
+
+    private List<LetterSum> lettersCounted = List.of();
 
     private volatile Known known = Known.NOTHING;
     private volatile boolean guarded;
@@ -134,38 +137,55 @@ final class Watcher implements AutoCloseable {
 
     /** On its thread, and in tests. */
     void look() {
+        Known old = known;
+        boolean hasBroker = false;
         try {
             lookAtAccess();
-            JsonNode cluster = asking.json(List.of("cluster", "status"));
+            JsonNode cluster = asking.json(STATUS);
+            old = old.atMillis() == 0 ? old : old.withCluster(cluster);
+            requireBroker(cluster);
+            hasBroker = true;
             Asking.Told topics = asking.told(List.of("topic", "list"));
             Asking.Told groups = asking.told(List.of("group", "list"));
             boolean whole = topics.whole() && groups.whole();
             long nowMillis = clock.millis();
-            Map<String, Letters> letters =
+            List<LetterSum> letters =
                     letters(topics.json().path("items"), groups.json().path("items"));
             Known next = new Known(
                     nowMillis,
                     Optional.of(cluster),
                     topics(topics.json().path("items"), nowMillis, whole),
                     groups(groups.json().path("items"), letters, nowMillis, whole),
-                    List.copyOf(letters.values()),
+                    letters,
                     whole ? Optional.empty() : Optional.of(groups.whole() ? topics.said() : groups.said()),
-                    Optional.empty());
+                    Optional.empty(),
+                    false);
             if (whole) {
                 forget(next);
             }
             known = next;
         } catch (Asking.Failure e) {
-            known = known.withProblem(e.getMessage());
+            known = old.withProblem(e.getMessage(), !hasBroker && e.isUnreachable());
         } catch (RuntimeException e) {
             log.error("the cluster cannot be looked at", e);
-            known = known.withProblem(e.toString());
+            known = old.withProblem(e.toString(), false);
+        }
+    }
+
+    /** Without one, each further question would take its whole time. */
+    private static void requireBroker(JsonNode cluster) throws Asking.Failure {
+        List<String> gone = Trouble.of(cluster.path("troubles")).stream()
+                .filter(trouble -> trouble.kind() == TroubleKind.NO_BROKER)
+                .map(Trouble::line)
+                .toList();
+        if (!gone.isEmpty() && gone.size() >= cluster.path("groups").size()) {
+            throw new Asking.Failure(Asking.NOT_REACHABLE, String.join("; ", gone));
         }
     }
 
     private List<Topic> topics(JsonNode items, long nowMillis, boolean whole) {
         List<Topic> topics = new ArrayList<>();
-        byName(items).forEach((name, rows) -> {
+        GroupSum.byName(items).forEach((name, rows) -> {
             List<Rates> measured = rates(
                     "topic ",
                     rows,
@@ -179,7 +199,7 @@ final class Watcher implements AutoCloseable {
             topics.add(new Topic(
                     name,
                     rows.get(0),
-                    brokerGroups(rows),
+                    GroupSum.brokerGroups(rows),
                     (int) GroupSum.sum(rows, "queues"),
                     GroupSum.known(rows, "messages"),
                     rate,
@@ -188,48 +208,39 @@ final class Watcher implements AutoCloseable {
         return topics;
     }
 
-    private List<Group> groups(JsonNode items, Map<String, Letters> letters, long nowMillis, boolean whole) {
+    private List<Group> groups(JsonNode items, List<LetterSum> letters, long nowMillis, boolean whole) {
+        Map<String, OptionalLong> waiting = new HashMap<>();
+        letters.forEach(each -> waiting.put(each.group(), each.waiting()));
         List<Group> groups = new ArrayList<>();
-        byName(items).forEach((name, rows) -> {
-            if (!name.startsWith(REDRIVE)) {
-                OptionalLong waiting = Optional.ofNullable(letters.get(name))
-                        .map(Letters::waiting)
-                        .orElse(OptionalLong.of(0));
-                groups.add(group(name, rows, waiting, nowMillis, whole));
-            }
-        });
+        GroupSum.consuming(items)
+                .forEach((name, rows) -> groups.add(
+                        group(name, rows, waiting.getOrDefault(name, OptionalLong.of(0)), nowMillis, whole)));
         return groups;
     }
 
-    /**
-     * By consumer group. Where letters have gone back, a group of its own remembers which; where none have, all that the topic holds wait:
-     * that differs from one broker group to the next.
-     */
-    private static Map<String, Letters> letters(JsonNode topics, JsonNode groups) {
-        Map<String, Map<String, OptionalLong>> waiting = new LinkedHashMap<>();
-        topics.forEach(row -> waiting(waiting, row, LETTERS, "messages"));
-        groups.forEach(row -> waiting(waiting, row, REDRIVE, "lag"));
-        Map<String, Letters> letters = new LinkedHashMap<>();
-        waiting.forEach((group, where) -> letters.put(
-                group,
-                new Letters(
-                        group,
-                        List.copyOf(where.keySet()),
-                        where.values().stream().anyMatch(OptionalLong::isEmpty)
-                                ? OptionalLong.empty()
-                                : OptionalLong.of(where.values().stream()
-                                        .mapToLong(OptionalLong::orElseThrow)
-                                        .sum()))));
-        return letters;
-    }
-
-    private static void waiting(
-            Map<String, Map<String, OptionalLong>> waiting, JsonNode row, String prefix, String field) {
-        String name = text(row, "name");
-        if (name.startsWith(prefix)) {
-            waiting.computeIfAbsent(name.substring(prefix.length()), first -> new LinkedHashMap<>())
-                    .put(text(row, "brokerGroup"), GroupSum.known(List.of(row), field));
+    /** Counting reads letters: it is done again only when some have come, have gone back or were deleted. */
+    private List<LetterSum> letters(JsonNode topics, JsonNode groups) throws Asking.Failure {
+        List<JsonNode> signs = new ArrayList<>();
+        for (JsonNode row : topics) {
+            if (text(row, "name").startsWith(LETTERS)) {
+                signs.add(row);
+            }
         }
+        for (JsonNode row : groups) {
+            if (text(row, "name").startsWith(GroupSum.REDRIVE)) {
+                signs.add(row.path("done"));
+            }
+        }
+        if (signs.equals(letterSigns)) {
+            return lettersCounted;
+        }
+        Asking.Told told = asking.told(List.of("dlq", "list"));
+        List<LetterSum> counted = LetterSum.of(told.json().path("items"));
+        if (told.whole()) {
+            letterSigns = signs;
+            lettersCounted = counted;
+        }
+        return counted;
     }
 
     private Group group(String name, List<JsonNode> rows, OptionalLong letters, long nowMillis, boolean whole) {
@@ -244,40 +255,20 @@ final class Watcher implements AutoCloseable {
                     taken(row),
                     row.path("done").asLong() + row.path("lag").asLong());
         });
-        GroupFacts facts = new GroupFacts(
-                name,
-                seen.paused(),
-                seen.lag(),
-                seen.lagSeconds(),
-                seen.inFlight(),
-                seen.clients(),
-                sum(measured, Rates::one),
-                sum(measured, Rates::other),
-                measured.stream().mapToDouble(Rates::seconds).min().orElse(0),
-                List.of(),
-                rows.get(0));
+        GroupFacts facts = GroupFacts.of(name, seen)
+                .measured(
+                        sum(measured, Rates::one),
+                        sum(measured, Rates::other),
+                        measured.stream().mapToDouble(Rates::seconds).min().orElse(0));
         // Where no server answers, much may wait.
-        GroupState state =
-                seen.known() && (whole || facts.state() != GroupState.KEEPS) ? facts.state() : GroupState.UNKNOWN;
+        GroupState state = whole || facts.state() != GroupState.KEEPS ? facts.state() : GroupState.UNKNOWN;
         Past past = pasts.computeIfAbsent("group " + name, first -> new Past());
         if (seen.known() && whole) {
             past.add(nowMillis, (double) facts.lag());
         }
         Set<String> topics = new LinkedHashSet<>();
         rows.forEach(row -> row.path("topics").forEach(topic -> topics.add(topic.asText())));
-        return new Group(
-                name,
-                state,
-                facts,
-                brokerGroups(rows),
-                letters,
-                List.copyOf(topics),
-                state == GroupState.SHRINKS
-                        ? OptionalDouble.of(facts.lag()
-                                / (facts.taking().orElseThrow()
-                                        - facts.arriving().orElseThrow()))
-                        : OptionalDouble.empty(),
-                past);
+        return new Group(name, state, facts, GroupSum.brokerGroups(rows), letters, List.copyOf(topics), past);
     }
 
     /** What was deleted unread was not taken. */
@@ -321,18 +312,6 @@ final class Watcher implements AutoCloseable {
                 : OptionalDouble.of(rates.stream()
                         .mapToDouble(rate -> of.apply(rate).orElseThrow())
                         .sum());
-    }
-
-    private static List<String> brokerGroups(List<JsonNode> rows) {
-        return rows.stream().map(row -> text(row, "brokerGroup")).toList();
-    }
-
-    /** A thing may lie in several broker groups, with a row for each. */
-    private static Map<String, List<JsonNode>> byName(JsonNode items) {
-        Map<String, List<JsonNode>> rows = new LinkedHashMap<>();
-        items.forEach(item -> rows.computeIfAbsent(text(item, "name"), first -> new ArrayList<>())
-                .add(item));
-        return rows;
     }
 
     /** What was deleted takes no memory. */

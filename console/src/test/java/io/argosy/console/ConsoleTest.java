@@ -52,7 +52,8 @@ class ConsoleTest {
     private Commands.Answer answer(List<String> words, boolean json) {
         ran.add(words);
         String out = switch (String.join(" ", words)) {
-            case "cluster status" -> "{\"healthy\": true, \"problems\": [], \"notes\": [], \"groups\": []}";
+            case "dlq list" -> "{\"items\": [{\"name\": \"billing\", \"letters\": 3, \"waiting\": 2}]}";
+            case "cluster status --no-groups" -> "{\"healthy\": true, \"problems\": [], \"notes\": [], \"groups\": []}";
             case "topic list" -> """
                     {"items": [{"name": "orders", "queues": 8, "messages": 5, "written": 9},
                       {"name": "%DLQ%billing", "brokerGroup": "g1", "queues": 1, "messages": 3, "written": 3}]}
@@ -175,8 +176,8 @@ class ConsoleTest {
     void theWorstComesFirstAndNamesStayText() throws Exception {
         JsonNode overview = json(get("/api/overview"));
 
-        assertThat(overview.path("problems").findValuesAsText("what")).containsExactly("NO_CONSUMER", "LETTERS");
-        assertThat(overview.path("problems").get(1).path("messages").asInt())
+        assertThat(overview.path("troubles").findValuesAsText("code")).containsExactly("NO_CONSUMER", "LETTERS");
+        assertThat(overview.path("troubles").get(1).path("messages").asInt())
                 .as("letters that have not gone back")
                 .isEqualTo(2);
         JsonNode groups = json(get("/api/groups")).path("items");

@@ -48,7 +48,7 @@ class LoginTest {
             String topics = "{\"name\": \"orders\"}" + (user.isEmpty() ? ", {\"name\": \"salaries\"}" : "");
             String out = switch (String.join(" ", words)) {
                 case "user whoami" -> "{\"user\": \"" + user + "\", \"access\": \"" + access + "\"}";
-                case "cluster status" -> "{\"healthy\": true, \"groups\": []}";
+                case "cluster status --no-groups" -> "{\"healthy\": true, \"groups\": []}";
                 case "topic list" -> "{\"items\": [" + topics + "]}";
                 case "group list" ->
                     user.isEmpty() ? "{\"items\": [{\"name\": \"payroll\", \"lag\": 7}]}" : "{\"items\": []}";

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.console.Known.Group;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalDouble;
@@ -22,6 +23,9 @@ class WatcherTest {
 
     private final ArrayNode topics = Asking.JSON.createArrayNode();
     private final ArrayNode groups = Asking.JSON.createArrayNode();
+    private final ArrayNode letters = Asking.JSON.createArrayNode();
+    private final List<String> ran = new ArrayList<>();
+    private Commands.Answer status = new Commands.Answer(0, "{}", "");
     private int exitCode;
     private Commands.Answer access = new Commands.Answer(0, "{\"access\": \"off\"}", "");
     private long nowMillis = Duration.ofDays(20_000).toMillis();
@@ -31,7 +35,12 @@ class WatcherTest {
 
     private Commands.Answer answer(List<String> words, boolean json) {
         ObjectNode out = Asking.JSON.createObjectNode();
+        ran.add(String.join(" ", words));
         switch (String.join(" ", words)) {
+            case "cluster status --no-groups" -> {
+                return status;
+            }
+            case "dlq list" -> out.set("items", letters);
             case "topic list" -> out.set("items", topics);
             case "group list" -> out.set("items", groups);
             case "user whoami" -> {
@@ -153,15 +162,78 @@ class WatcherTest {
     void deadLettersWaitInEachBrokerGroupAndOutliveTheirConsumerGroup() {
         late(1);
         row(topics, "%DLQ%billing", "g1").put("messages", 7);
-        row(topics, "%DLQ%billing", "g2").put("messages", 4);
-        row(groups, "%REDRIVE%billing", "g1").put("lag", 2);
-        row(topics, "%DLQ%deleted", "g1").put("messages", 9);
+        row(letters, "billing", "g1").put("letters", 7).put("waiting", 2);
+        row(letters, "billing", "g2").put("letters", 4).put("waiting", 4);
+        row(letters, "deleted", "g1").put("letters", 9).put("waiting", 9);
+        row(letters, "mended", "g1").put("letters", 174).put("waiting", 0);
 
         assertThat(lookAfter(0).letters()).isEqualTo(OptionalLong.of(2 + 4));
         assertThat(watcher.known().lettersOf("deleted").orElseThrow().waiting()).isEqualTo(OptionalLong.of(9));
-        assertThat(Problems.of(watcher.known()))
-                .extracting(problem -> problem.json().path("thing").asText())
+        assertThat(watcher.known().troubles())
+                .filteredOn(trouble -> trouble.kind() == TroubleKind.LETTERS)
+                .extracting(Trouble::thing)
                 .containsExactly("deleted", "billing");
+    }
+
+    @Test
+    void lettersAreCountedAgainOnlyWhenSomeHaveComeOrGoneBack() {
+        late(1);
+        ObjectNode topic = row(topics, "%DLQ%billing", "g1").put("messages", 58);
+        ObjectNode back = row(groups, "%REDRIVE%billing", "g1").put("done", 32);
+        ObjectNode counted = row(letters, "billing", "g1").put("letters", 58).put("waiting", 26);
+        lookAfter(0);
+        assertThat(lookAfter(5).letters()).hasValue(26);
+        assertThat(ran).containsOnlyOnce("dlq list");
+
+        back.put("done", 58);
+        counted.put("waiting", 0);
+        assertThat(lookAfter(5).letters()).hasValue(0);
+
+        topic.put("messages", 116);
+        counted.put("letters", 116).put("waiting", 58).put("failedAgain", 58);
+        assertThat(lookAfter(5).letters()).hasValue(58);
+    }
+
+    @Test
+    void thePageOfLettersFollowsTheirNumberWithoutReadingThemAgain() {
+        late(1);
+        ObjectNode topic = row(topics, "%DLQ%billing", "g1").put("messages", 58);
+        ObjectNode counted = row(letters, "billing", "g1").put("letters", 58).put("waiting", 26);
+        lookAfter(0);
+        Map<String, String> again = Map.of(
+                "counted",
+                api().read("dead/billing", Map.of()).body().path("counted").asText());
+
+        JsonNode page = api().read("dead/billing", again).body();
+        assertThat(page.at("/figures/deadLetters").asInt()).isEqualTo(26);
+        assertThat(page.has("letters")).isFalse();
+
+        topic.put("messages", 59);
+        counted.put("letters", 59);
+        lookAfter(5);
+        assertThat(api().read("dead/billing", again).body().has("letters")).isTrue();
+    }
+
+    @Test
+    void whenNothingAnswersThatIsTheOnlyTrouble() {
+        late(0);
+        lookAfter(0);
+        long seenMillis = nowMillis;
+
+        status = new Commands.Answer(3, "", "argosy: cannot connect");
+        lookAfter(30);
+
+        JsonNode overview = api().read("overview", Map.of()).body();
+        assertThat(overview.path("troubles").findValuesAsText("code")).containsExactly("NO_BROKER");
+        assertThat(overview.path("at").asLong()).isEqualTo(seenMillis);
+        assertThat(overview.path("marks").toString()).isEqualTo("{\"cluster\":{\"count\":1,\"kind\":\"wrong\"}}");
+
+        status = new Commands.Answer(0, "{}", "");
+        exitCode = 3; // Brokers run, and a list cannot be had.
+        lookAfter(5);
+        assertThat(watcher.known().troubles())
+                .extracting(Trouble::kind)
+                .containsExactly(TroubleKind.NO_CONSUMER, TroubleKind.NOT_KNOWN);
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.argosy.cli.connection.AdminClient;
 import io.argosy.cli.connection.AdminClient.Said;
 import io.argosy.cli.connection.ClusterClient;
 import io.argosy.cli.connection.OnCluster;
+import io.argosy.cli.output.ControlCharacters;
 import io.argosy.cli.output.Fields;
 import io.argosy.cli.output.Look;
 import io.argosy.cli.output.Output;
@@ -16,6 +17,7 @@ import io.argosy.cli.secrets.SecretCommand;
 import io.argosy.cli.users.AccessCommands;
 import io.argosy.client.ClusterDescription;
 import io.argosy.client.ClusterDescription.Group;
+import io.argosy.console.Trouble;
 import io.argosy.proto.v1.Catchup;
 import io.argosy.proto.v1.DamageReport;
 import io.argosy.proto.v1.DescribeReplicaResponse;
@@ -25,6 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /** The cluster as a whole. */
 @Command(
@@ -45,9 +48,16 @@ public final class ClusterCommand extends CommandGroup {
             description = {
                 "Shows all broker groups and replicas: which of them lead, lag or do not answer, which disk is damaged.",
                 "Ends with 5 if a replica is missing, silent, damaged or without a leader, if servers have different cluster"
-                        + " secrets, or if the log or a topic is full and takes no new messages. Notes, such as on messages lost unread, change no exit code."
+                        + " secrets, or if the log or a topic is full and takes no new messages.",
+                "Notes change no exit code: consumer groups that are late, dead letters, parked transactions, and all else that the"
+                        + " console's overview names."
             })
     static final class Status extends OnCluster implements Callable<Integer> {
+        @Option(
+                names = "--no-groups",
+                description = "Leave out consumer groups and their dead letters: asking for thousands takes time")
+        private boolean noGroups;
+
         /** Why a user sees names and leaders alone; empty if it sees all. */
         private String lacks = "";
 
@@ -58,25 +68,27 @@ public final class ClusterCommand extends CommandGroup {
                 cluster = client.describe();
             }
             List<SeenReplica> seen = new ArrayList<>();
-            if (common.secretFile().isPresent()) {
+            List<Trouble> waiting = List.of();
+            if (common.isOperator()) {
                 try (AdminClient admin = common.admin()) {
-                    seen.addAll(ask(admin, cluster.groups()));
+                    seen.addAll(admin.hasSecret() ? ask(admin, cluster.groups()) : askAsUser(admin, cluster.groups()));
+                    waiting = WaitingMessages.troubles(admin, seen, !noGroups);
                 }
-            } else if (common.isOperator()) {
-                seen.addAll(askAsUser(cluster.groups()));
             } else {
                 seen.addAll(names(cluster.groups()));
-                common.say(
-                        "without --secret-file or --user only names and leaders are known, not terms, lag and disks");
+                common.say("without --secret-file or --user only names and leaders are known, not terms, lag and disks,"
+                        + " and nothing of consumer groups and transactions");
             }
-            ClusterHealth health = ClusterHealth.of(cluster, seen);
+            ClusterHealth health = ClusterHealth.of(cluster, seen)
+                    .and(ClientAddresses.troubles(seen))
+                    .and(waiting);
             show(cluster, seen, health);
             return health.problems().isEmpty() ? ExitCodes.OK : ExitCodes.PARTIAL;
         }
 
         /** Names and leaders are for everyone. */
-        private List<SeenReplica> askAsUser(List<Group> groups) {
-            try (AdminClient admin = common.admin()) {
+        private List<SeenReplica> askAsUser(AdminClient admin, List<Group> groups) {
+            try {
                 return ask(admin, groups);
             } catch (CommandFailure e) {
                 if (e.exitCode() != ExitCodes.REFUSED) {
@@ -135,6 +147,8 @@ public final class ClusterCommand extends CommandGroup {
                                         .toList()));
             }
             health.notes().forEach(body.putArray("notes")::add);
+            ArrayNode troubles = body.putArray("troubles");
+            health.troubles().forEach(trouble -> troubles.add(trouble.json()));
             if (!lacks.isEmpty()) {
                 body.put("lacks", lacks);
             }
@@ -225,7 +239,10 @@ public final class ClusterCommand extends CommandGroup {
             StringBuilder text = new StringBuilder();
             health.problems()
                     .forEach(problem -> text.append("!! ").append(problem).append(System.lineSeparator()));
-            health.notes().forEach(note -> text.append("note: ").append(note).append(System.lineSeparator()));
+            health.notes()
+                    .forEach(note -> text.append("note: ")
+                            .append(ControlCharacters.shown(note))
+                            .append(System.lineSeparator()));
             return text.isEmpty() ? "" : text + System.lineSeparator();
         }
     }

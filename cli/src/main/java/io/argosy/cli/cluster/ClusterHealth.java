@@ -1,16 +1,21 @@
 package io.argosy.cli.cluster;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.cli.connection.MissingTopic;
+import io.argosy.cli.groups.UnreadTroubles;
+import io.argosy.cli.output.Output;
 import io.argosy.client.ClusterDescription;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Refused;
+import io.argosy.console.Trouble;
+import io.argosy.console.TroubleKind;
+import io.argosy.console.Words;
 import io.argosy.proto.v1.Catchup;
 import io.argosy.proto.v1.DamageReport;
-import io.argosy.proto.v1.DeletedUnread;
 import io.argosy.proto.v1.DescribeReplicaResponse;
-import io.argosy.proto.v1.FullTopic;
+import io.argosy.proto.v1.MemberInfo;
+import io.argosy.proto.v1.PeerProgress;
 import io.argosy.proto.v1.StoppedReplica;
-import io.argosy.wire.name.ShownName;
 import io.argosy.wire.tls.OtherCertificate;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -18,14 +23,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
- * What there is to say of a cluster, a line each: what it is, what is done about it, and what is left to do.
+ * What there is to say of a cluster, a line each: what it is, what is done about it, and what is left to do. Has the rules for broker groups
+ * and replicas.
  *
- * @param problems something is missing or wrong now
- * @param notes worth knowing, while everything works
+ * @param troubles the worst first
  */
-record ClusterHealth(List<String> problems, List<String> notes) {
+record ClusterHealth(List<Trouble> troubles) {
 
     /** A restart and a transfer or two are ordinary. */
     private static final int LEADER_CHANGES_ORDINARY = 2;
@@ -33,26 +39,107 @@ record ClusterHealth(List<String> problems, List<String> notes) {
     /** From there on replicas do not trust a clock. */
     private static final long CLOCK_MILLIS = 5_000;
 
-    static ClusterHealth of(ClusterDescription cluster, List<SeenReplica> seen) {
-        return new ClusterHealth(problems(cluster, seen), notes(cluster, seen));
+    ClusterHealth {
+        troubles = Trouble.worstFirst(troubles);
     }
 
-    private static List<String> notes(ClusterDescription cluster, List<SeenReplica> seen) {
+    static ClusterHealth of(ClusterDescription cluster, List<SeenReplica> seen) {
+        List<Trouble> troubles = new ArrayList<>();
+        if (cluster.groups().isEmpty()) {
+            troubles.add(new Trouble(TroubleKind.NO_BROKER, "", MissingTopic.NO_GROUP + MissingTopic.NEXT_STEP));
+        }
+        cluster.groups().forEach(group -> troubles.addAll(of(group, seen)));
+        seen.stream()
+                .flatMap(each -> each.own().stream())
+                .flatMap(own -> own.getCopiesList().stream())
+                .distinct()
+                .forEach(copy -> troubles.add(new Trouble(TroubleKind.NAME_TAKEN, "", copy)));
+        for (Refused refused : cluster.refused()) {
+            String name = refused.groupName() + "/" + refused.replicaId();
+            troubles.add(new Trouble(
+                    TroubleKind.NAME_TAKEN,
+                    name,
+                    "refused: " + name + " at " + refused.clientAddress() + ": " + refused.reason()));
+        }
+        ServerSecrets secrets = new ServerSecrets(seen);
+        EncryptionNotes encryption = new EncryptionNotes(seen);
+        add(troubles, TroubleKind.SECRETS_DIFFER, secrets.problems());
+        add(troubles, TroubleKind.NAME_SERVER_MISSING, nameServers(seen));
+        add(troubles, TroubleKind.CERTIFICATE_ENDS, encryption.certificates());
+        add(troubles, TroubleKind.UNPROTECTED, rights(seen));
+        add(troubles, TroubleKind.UNPROTECTED, encryption.plaintext());
+        add(troubles, TroubleKind.UNPROTECTED, secrets.notes());
+        return new ClusterHealth(troubles);
+    }
+
+    /** @param lines name their servers themselves */
+    private static void add(List<Trouble> troubles, TroubleKind kind, List<String> lines) {
+        lines.forEach(line -> troubles.add(new Trouble(kind, "", line)));
+    }
+
+    ClusterHealth and(List<Trouble> others) {
+        List<Trouble> all = new ArrayList<>(troubles);
+        all.addAll(others);
+        return new ClusterHealth(all);
+    }
+
+    /** Those with which the command ends with 5. */
+    List<String> problems() {
+        return troubles.stream()
+                .filter(trouble -> trouble.kind().failsStatus())
+                .map(Trouble::line)
+                .toList();
+    }
+
+    /** The others, or some of them if consumer groups have many. */
+    List<String> notes() {
+        List<Trouble> shown = Trouble.shown(troubles);
+        List<String> notes = shown.stream()
+                .filter(trouble -> !trouble.kind().failsStatus())
+                .map(Trouble::line)
+                .collect(Collectors.toCollection(ArrayList::new));
+        if (shown.size() < troubles.size()) {
+            notes.add((troubles.size() - shown.size()) + " more of consumer groups: -o json has all, in 'troubles'");
+        }
+        return notes;
+    }
+
+    private static List<Trouble> of(Group group, List<SeenReplica> seen) {
+        List<SeenReplica> replicas =
+                seen.stream().filter(each -> each.group().equals(group)).toList();
+        if (!replicas.isEmpty() && replicas.stream().allMatch(each -> each.isDown(seen))) {
+            return List.of(new Trouble(
+                    TroubleKind.NO_BROKER,
+                    group.name(),
+                    "group " + group.name() + " has no leader, and none of its replicas answers: start "
+                            + replicas.stream().map(SeenReplica::name).collect(Collectors.joining(", "))
+                            + ". Asking " + replicas.get(0).name() + ": "
+                            + replicas.get(0).problem()));
+        }
+        List<Trouble> troubles = new ArrayList<>();
+        leaderless(group, seen).ifPresent(line -> troubles.add(new Trouble(TroubleKind.NO_LEADER, group.name(), line)));
+        for (SeenReplica each : replicas) {
+            absence(each, seen).ifPresent(troubles::add);
+            each.own().ifPresent(own -> troubles.addAll(of(each, own, seen)));
+        }
+        List<DescribeReplicaResponse> answers = answers(group, seen);
+        troubles.addAll(UnreadTroubles.of(answers));
+        int changes = answers.stream()
+                .mapToInt(DescribeReplicaResponse::getRecentLeaderChanges)
+                .max()
+                .orElse(0);
+        if (changes > LEADER_CHANGES_ORDINARY) {
+            troubles.add(new Trouble(
+                    TroubleKind.LEADER_CHANGES,
+                    group.name(),
+                    "group " + group.name() + " had " + changes + " changes of leader in 10 minutes: look whether the"
+                            + " network between the replicas loses packets, or a disk is slow"));
+        }
+        return troubles;
+    }
+
+    private static List<String> rights(List<SeenReplica> seen) {
         List<String> notes = new ArrayList<>();
-        for (Group group : cluster.groups()) {
-            int changes = answers(group, seen).stream()
-                    .mapToInt(DescribeReplicaResponse::getRecentLeaderChanges)
-                    .max()
-                    .orElse(0);
-            if (changes > LEADER_CHANGES_ORDINARY) {
-                notes.add("group " + group.name() + " had " + changes
-                        + " changes of leader in 10 minutes: look whether the"
-                        + " network between the replicas loses packets, or a disk is slow");
-            }
-        }
-        for (Group group : cluster.groups()) {
-            notes.addAll(deletedUnread(answers(group, seen)));
-        }
         List<String> open = seen.stream()
                 .filter(each ->
                         each.own().filter(DescribeReplicaResponse::getOpenToAll).isPresent())
@@ -69,8 +156,11 @@ record ClusterHealth(List<String> problems, List<String> notes) {
                 .distinct()
                 .forEach(resource -> notes.add("every user may manage " + resource
                         + ": \"argosy acl revoke '*' manage '" + resource + "'\" takes that back"));
-        notes.addAll(new EncryptionNotes(seen).all());
-        notes.addAll(new ServerSecrets(seen).notes());
+        return notes;
+    }
+
+    private static List<String> nameServers(List<SeenReplica> seen) {
+        List<String> notes = new ArrayList<>();
         Map<String, String> certificates = new TreeMap<>();
         Map<String, List<String>> unreachable = new TreeMap<>();
         for (SeenReplica each : seen) {
@@ -94,86 +184,96 @@ record ClusterHealth(List<String> problems, List<String> notes) {
         return notes;
     }
 
-    private static List<String> problems(ClusterDescription cluster, List<SeenReplica> seen) {
-        List<String> problems = new ArrayList<>();
-        if (cluster.groups().isEmpty()) {
-            problems.add(MissingTopic.NO_GROUP + MissingTopic.NEXT_STEP);
-        }
-        for (Group group : cluster.groups()) {
-            leaderless(group, seen).ifPresent(problems::add);
-        }
-        for (SeenReplica each : seen) {
-            problems.addAll(of(each, seen));
-        }
-        seen.stream()
-                .flatMap(each -> each.own().stream())
-                .flatMap(own -> own.getCopiesList().stream())
-                .distinct()
-                .forEach(problems::add);
-        problems.addAll(new ServerSecrets(seen).problems());
-        for (Refused refused : cluster.refused()) {
-            problems.add("refused: " + refused.groupName() + "/" + refused.replicaId() + " at "
-                    + refused.clientAddress() + ": " + refused.reason());
-        }
-        return problems;
-    }
-
-    private static List<String> of(SeenReplica each, List<SeenReplica> seen) {
-        List<String> problems = new ArrayList<>();
+    /** One line for a replica that does not answer its leader or this command, or neither of them. */
+    private static Optional<Trouble> absence(SeenReplica each, List<SeenReplica> seen) {
         String name = "replica " + each.name();
-        each.silence(seen)
-                .ifPresent(millis -> problems.add(name + " is silent: the last answer to its leader is "
-                        + RaftStatusCommand.seconds(millis) + " old"));
+        if (each.problem().startsWith(ServerSecrets.ANOTHER)) {
+            return Optional.of(new Trouble(TroubleKind.SECRETS_DIFFER, each.name(), name + ": " + each.problem()));
+        }
         Optional<StoppedReplica> stopped = each.own().isPresent() ? Optional.empty() : lastWords(each, seen);
         if (stopped.isPresent()) {
-            problems.add(name + " stopped itself on purpose "
-                    + RaftStatusCommand.seconds(stopped.get().getAgeMillis()) + " ago, exit code "
-                    + stopped.get().getExitCode() + ": " + stopped.get().getReason() + ". Start it again");
-        } else if (!each.problem().isEmpty()) {
-            problems.add(name + ": " + each.problem());
+            return Optional.of(new Trouble(
+                    TroubleKind.REPLICA_DOWN,
+                    each.name(),
+                    name + " stopped itself on purpose "
+                            + RaftStatusCommand.seconds(stopped.get().getAgeMillis()) + " ago, exit code "
+                            + stopped.get().getExitCode() + ": " + stopped.get().getReason() + ". Start it again"));
         }
-        if (each.own().isEmpty()) {
-            return problems;
+        Optional<Long> silence = each.silence(seen);
+        if (silence.isPresent()) {
+            return Optional.of(silent(
+                    each,
+                    silence.get(),
+                    SeenReplica.leaderOf(each.group(), seen).orElseThrow()));
         }
-        DescribeReplicaResponse own = each.own().get();
+        return each.problem().isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Trouble(
+                        each.isDown(seen) ? TroubleKind.REPLICA_DOWN : TroubleKind.REPLICA_UNASKED,
+                        each.name(),
+                        name + ": " + each.problem()));
+    }
+
+    private static Trouble silent(SeenReplica each, long millis, DescribeReplicaResponse leader) {
+        List<MemberInfo> voters =
+                leader.getMembersList().stream().filter(MemberInfo::getVoter).toList();
+        long answering = voters.stream()
+                .filter(voter -> GroupReplicas.progress(leader, voter.getReplicaId())
+                        .filter(PeerProgress::getSilent)
+                        .isEmpty())
+                .count();
+        long spare = Math.max(0, answering - (voters.size() / 2 + 1));
+        ObjectNode figures = Output.object().put("silentMillis", millis).put("spare", spare);
+        return new Trouble(
+                TroubleKind.REPLICA_DOWN,
+                each.name(),
+                "replica " + each.name() + " is silent: the last answer to its leader is "
+                        + RaftStatusCommand.seconds(millis) + " old. Nothing is lost; "
+                        + (spare == 0 ? "one more, and writing stops." : spare + " more may fail."),
+                each.own().isPresent()
+                        ? "It runs: look at the network between it and the others."
+                        : "Start it, or look at its machine.",
+                figures.put("runs", each.own().isPresent()));
+    }
+
+    private static List<Trouble> of(SeenReplica each, DescribeReplicaResponse own, List<SeenReplica> seen) {
         if (each.lostItsStore(seen)) {
-            int id = each.replica().replicaId();
-            problems.add(name + " has lost its data: its folder was emptied, or its disk is another one. Its id is used"
-                    + " up: put a replica with a new id in its place, 'argosy raft replace --replica " + id
-                    + " --with N --peer HOST:PORT'");
-            return problems;
+            return List.of(each.trouble(
+                    TroubleKind.DATA_LOST,
+                    " has lost its data: its folder was emptied, or its disk is another one. Its id is used up: put a"
+                            + " replica with a new id in its place, 'argosy raft replace --replica "
+                            + each.replica().replicaId() + " --with N --peer HOST:PORT'"));
         }
+        List<Trouble> troubles = new ArrayList<>(new Strain(each, own).troubles(seen));
         if (!own.getKeptOut().isEmpty()) {
-            problems.add(name + " is kept out by the others: " + own.getKeptOut());
+            troubles.add(each.trouble(TroubleKind.NAME_TAKEN, " is kept out by the others: " + own.getKeptOut()));
         }
         if (own.getDiskState().equals("FULL")) {
-            problems.add(name + " takes no new messages, of any topic: " + whyFull(own)
-                    + " It goes on by itself once there is room");
+            troubles.add(each.trouble(
+                    TroubleKind.NO_ROOM,
+                    " takes no new messages, of any topic: " + whyFull(own)
+                            + " It goes on by itself once there is room"));
         }
-        wrongClock(own).ifPresent(text -> problems.add(name + ": " + text));
-        for (FullTopic full : own.getFullTopicsList()) {
-            boolean stopsAll = own.getDiskState().equals("FULL");
-            problems.add("topic " + full.getTopic() + " takes no new messages: it keeps those that consumer group "
-                    + full.getGroup() + " has not read"
-                    + (stopsAll ? ", and with them all that came later in the log, which stops all topics" : "")
-                    + "; start more consumers of " + full.getGroup());
-        }
+        wrongClock(own).ifPresent(text -> troubles.add(each.trouble(TroubleKind.CLOCK_WRONG, ": " + text)));
         if (own.getDamageCount() > 0) {
-            problems.add(name + " " + damage(own));
+            troubles.add(each.trouble(TroubleKind.DAMAGE, " " + damage(own)));
         }
+        catchingUp(each, own, seen).ifPresent(text -> troubles.add(each.trouble(TroubleKind.REPLICA_CATCHES_UP, text)));
+        return troubles;
+    }
+
+    private static Optional<String> catchingUp(SeenReplica each, DescribeReplicaResponse own, List<SeenReplica> seen) {
         if (own.hasCatchup()) {
-            problems.add(name + " fetches " + progress(own.getCatchup()));
-        } else if (own.getHollow() && own.getDamageCount() == 0) {
-            problems.add(name + " lacks the log before entry " + own.getFirstIndex());
-        } else {
-            SeenReplica.leaderOf(each.group(), seen)
-                    .flatMap(leader -> each.learner(leader)
-                            .filter(peer -> !peer.getCaughtUp())
-                            .map(peer -> name + " catches up: it holds entries up to " + peer.getMatchIndex() + " of "
-                                    + leader.getLastIndex()))
-                    .ifPresent(problems::add);
+            return Optional.of(" fetches " + progress(own.getCatchup()));
         }
-        return problems;
+        if (own.getHollow() && own.getDamageCount() == 0) {
+            return Optional.of(" lacks the log before entry " + own.getFirstIndex());
+        }
+        return SeenReplica.leaderOf(each.group(), seen)
+                .flatMap(leader -> each.learner(leader)
+                        .filter(peer -> !peer.getCaughtUp())
+                        .map(peer -> " catches up: it holds entries up to " + peer.getMatchIndex() + " of "
+                                + leader.getLastIndex()));
     }
 
     private static String whyFull(DescribeReplicaResponse own) {
@@ -186,44 +286,18 @@ record ClusterHealth(List<String> problems, List<String> notes) {
                 : "its disk is full, with " + own.getDiskFreeBytes() + " bytes left. Free space there.";
     }
 
-    /** For people: clocks are wrong by seconds or by a year. */
-    private static String span(long millis) {
-        long seconds = Math.round(millis / 1e3);
-        if (seconds >= 7_200) {
-            return Math.round(seconds / 3_600.0) + " hours";
-        }
-        return seconds >= 120 ? Math.round(seconds / 60.0) + " minutes" : seconds + " seconds";
-    }
-
     private static Optional<String> wrongClock(DescribeReplicaResponse own) {
         long aheadMillis = own.getClockAheadMillis();
         if (Math.abs(aheadMillis) <= CLOCK_MILLIS) {
             return Optional.empty();
         }
-        String off = "the clock of its machine is " + span(Math.abs(aheadMillis))
+        String off = "the clock of its machine is " + Words.span(Math.abs(aheadMillis) / 1e3)
                 + (aheadMillis > 0 ? " ahead of " : " behind ");
         return Optional.of(
                 own.getClocksCompared() > 2
                         ? off
                                 + "those of the others. Messages go by theirs, and it does not lead if another one can: set it"
                         : off + "that of the other replica, and one of the two is wrong: set it");
-    }
-
-    /** Each replica counts since it started: the largest number is the best one. */
-    private static List<String> deletedUnread(List<DescribeReplicaResponse> answers) {
-        Map<String, DeletedUnread> most = new TreeMap<>();
-        answers.stream()
-                .flatMap(own -> own.getDeletedUnreadList().stream())
-                .forEach(each -> most.merge(
-                        each.getGroup() + "/" + each.getTopic(),
-                        each,
-                        (one, other) -> one.getMessages() >= other.getMessages() ? one : other));
-        return most.values().stream()
-                .map(each -> "consumer group " + each.getGroup() + " has lost " + each.getMessages()
-                        + " messages of topic " + each.getTopic() + " unread: 'argosy group describe "
-                        + ShownName.last(each.getGroup())
-                        + "' shows where it stands")
-                .toList();
     }
 
     /** What a replica told the others before it stopped, if it cannot be asked any more. */

@@ -31,7 +31,7 @@ final class EncryptionNotes {
                 seen.stream().flatMap(each -> each.own().stream()).anyMatch(DescribeReplicaResponse::getChecksUsers);
     }
 
-    List<String> all() {
+    List<String> plaintext() {
         List<String> notes = new ArrayList<>();
         String open = those(server -> !server.getPeersRequired());
         if (!open.isEmpty()) {
@@ -44,6 +44,11 @@ final class EncryptionNotes {
                     + ", where others can read what proves their user: once all clients speak TLS, set 'client.tls: required'"
                     + " there");
         }
+        return notes;
+    }
+
+    List<String> certificates() {
+        List<String> notes = new ArrayList<>();
         servers.forEach((name, server) -> {
             if (isLate(server)) {
                 notes.add("the certificate that " + name + " shows to clients " + ends(server.getCertificateSeconds())

@@ -2,6 +2,8 @@ package io.argosy.cli.cluster;
 
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
+import io.argosy.console.Trouble;
+import io.argosy.console.TroubleKind;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.MemberInfo;
 import io.argosy.proto.v1.PeerProgress;
@@ -44,6 +46,18 @@ record SeenReplica(Group group, Replica replica, Optional<DescribeReplicaRespons
                 .flatMap(leader -> GroupReplicas.progress(leader, replica.replicaId()))
                 .filter(PeerProgress::getSilent)
                 .map(PeerProgress::getSilentMillis);
+    }
+
+    /** It does not answer, and neither its leader nor, without one, the name server hears it: else the fault may be on the way from here. */
+    boolean isDown(List<SeenReplica> all) {
+        return own.isEmpty()
+                && !problem.startsWith(ServerSecrets.ANOTHER)
+                && (leaderOf(group, all).isPresent() ? silence(all).isPresent() : !replica.connected());
+    }
+
+    /** @param rest of the line, after the replica's name */
+    Trouble trouble(TroubleKind kind, String rest) {
+        return new Trouble(kind, name(), "replica " + name() + rest);
     }
 
     boolean isDamaged() {

@@ -22,7 +22,7 @@ public final class Reachability {
     private Reachability() {}
 
     /** What is wrong with all of the endpoints; empty if one takes connections. */
-    static Optional<String> problem(String endpoints) {
+    public static Optional<String> problem(String endpoints) {
         List<String> problems = new ArrayList<>();
         for (HostPort each : HostPort.parseList(endpoints)) {
             InetSocketAddress address = new InetSocketAddress(each.host(), each.port());

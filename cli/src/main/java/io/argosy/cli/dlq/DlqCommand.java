@@ -6,18 +6,13 @@ import io.argosy.cli.connection.AdminClient;
 import io.argosy.cli.connection.EachBrokerGroup;
 import io.argosy.cli.connection.OnCluster;
 import io.argosy.cli.connection.OnEachGroup;
+import io.argosy.cli.dlq.LetterCounts.Letters;
 import io.argosy.cli.messages.QueueReading;
 import io.argosy.cli.messages.ShownMessage;
 import io.argosy.cli.output.Fields;
 import io.argosy.cli.output.Look;
-import io.argosy.cli.topics.ListTopicsCommand;
-import io.argosy.cli.topics.TopicCommand;
-import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ReceivedMessage;
-import io.argosy.proto.v1.TopicFigures;
-import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -43,34 +38,27 @@ public final class DlqCommand extends CommandGroup {
     private static final int BODY_CHARS_MAX = 60;
 
     /** {@code argosy dlq list}. */
-    @Command(name = "list", description = "Lists consumer groups that have dead letters, with their number.")
+    @Command(
+            name = "list",
+            description = {
+                "Lists consumer groups that have dead letters, with their number.",
+                "LETTERS are all that are stored. WAITING have not been sent back; FAILED AGAIN are those of them whose message had been."
+            })
     static final class ListAll extends OnEachGroup {
+        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Only this consumer group")
+        private String group = "";
+
+        @Option(names = "--waiting", description = "Leave out groups whose letters have all gone back")
+        private boolean waiting;
+
         @Override
         protected void run(AdminClient admin, EachBrokerGroup each) {
-            common.output().list("DeadLetters", each.list(admin, where -> letters(admin, where), Row::new), FIELDS);
-        }
-
-        private record Letters(String group, long count) {}
-
-        private record Row(Letters letters, String brokerGroup) {}
-
-        private static final Fields<Row> FIELDS = new Fields<Row>()
-                .both("GROUP", "name", row -> row.letters.group)
-                .json("topic", row -> ResourceNames.DEAD_LETTER_PREFIX + row.letters.group)
-                .both("LETTERS", "letters", row -> row.letters.count)
-                .both("BROKER GROUP", "brokerGroup", Row::brokerGroup, Look.PLAIN.leftOut(1));
-
-        private static List<Letters> letters(AdminClient admin, Group where) {
-            return admin.askAll(where, ListTopicsCommand.TOPICS).stream()
-                    .filter(topic -> topic.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX))
-                    .map(topic -> new Letters(
-                            topic.name().substring(ResourceNames.DEAD_LETTER_PREFIX.length()),
-                            topic.figures()
-                                    .map(TopicFigures::getMessages)
-                                    .orElseGet(() -> TopicCommand.messages(
-                                            TopicCommand.describe(admin, where, topic.name(), false)))))
-                    .sorted(Comparator.comparing(Letters::group))
-                    .toList();
+            List<Letters> rows = each.list(
+                    admin,
+                    where -> LetterCounts.of(admin, where, name -> group.isEmpty() || name.equals(group)),
+                    (letters, brokerGroup) -> letters);
+            rows.removeIf(row -> waiting && row.waiting().orElse(row.all()) == 0);
+            common.output().list("DeadLetters", rows, LetterCounts.FIELDS);
         }
     }
 

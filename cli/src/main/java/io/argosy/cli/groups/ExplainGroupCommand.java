@@ -12,10 +12,11 @@ import io.argosy.cli.output.Output;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.console.Asking;
 import io.argosy.console.GroupFacts;
-import io.argosy.console.GroupFacts.Left;
-import io.argosy.console.GroupReasons;
 import io.argosy.console.GroupSum;
-import io.argosy.console.Reason;
+import io.argosy.console.GroupTroubles;
+import io.argosy.console.LetterSum;
+import io.argosy.console.Trouble;
+import io.argosy.console.TroubleKind.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,19 +54,24 @@ final class ExplainGroupCommand extends OnCluster implements Callable<Integer> {
         Asking asking = new Asking(common.others());
         try {
             JsonNode described = asking.json(List.of("group", "describe", "--", name));
-            Look first;
-            Look second;
             try (AdminClient admin = common.admin()) {
-                first = look(admin);
+                List<Group> groups = admin.groups();
+                Look first = look(admin, groups);
                 TimeUnit.NANOSECONDS.sleep(first.seen.known() ? measured.toNanos() : 0);
-                second = look(admin);
+                Look second = look(admin, groups);
+                if (!second.seen.known()) {
+                    throw CommandFailure.failed(
+                            "the brokers do not tell how far groups are: no replica leads, or they are older");
+                }
+                JsonNode clients = asking.json(List.of("client", "list", "--group=" + name));
+                JsonNode letters = asking.json(List.of("dlq", "list", "--", name));
+                List<Trouble> ofCluster = new ArrayList<>();
+                groups.forEach(where -> ofCluster.addAll(toldByLeader(admin, where)));
+                return show(GroupTroubles.explain(
+                        facts(first, second).with(GroupFacts.left(clients), described),
+                        LetterSum.of(letters.path("items")),
+                        ofCluster));
             }
-            if (!second.seen.known()) {
-                throw CommandFailure.failed(
-                        "the brokers do not tell how far groups are: no replica leads, or they are older");
-            }
-            JsonNode clients = asking.json(List.of("client", "list", "--group=" + name));
-            return show(GroupReasons.of(facts(first, second, described, GroupFacts.left(clients))));
         } catch (Asking.Failure e) {
             throw new CommandFailure(e.exitCode(), e.getMessage());
         } catch (InterruptedException e) {
@@ -74,47 +80,53 @@ final class ExplainGroupCommand extends OnCluster implements Callable<Integer> {
         }
     }
 
-    private GroupFacts facts(Look first, Look second, JsonNode described, List<Left> left) {
+    /** Nothing for a user that may not describe the cluster. */
+    private static List<Trouble> toldByLeader(AdminClient admin, Group where) {
+        try {
+            return UnreadTroubles.of(List.of(admin.describe(where)));
+        } catch (CommandFailure e) {
+            if (e.exitCode() != ExitCodes.REFUSED) {
+                throw e;
+            }
+            return List.of();
+        }
+    }
+
+    private GroupFacts facts(Look first, Look second) {
         double seconds = (second.nanos - first.nanos) / 1e9;
         GroupSum before = first.seen;
         GroupSum now = second.seen;
-        boolean measures = seconds > 0 && now.done() >= before.done();
-        return new GroupFacts(
-                name,
-                now.paused(),
-                now.lag(),
-                now.lagSeconds(),
-                now.inFlight(),
-                now.clients(),
-                measures
-                        ? OptionalDouble.of(Math.max(0, now.taken() - before.taken()) / seconds)
-                        : OptionalDouble.empty(),
-                measures
-                        ? OptionalDouble.of(
-                                Math.max(0, now.done() + now.lag() - before.done() - before.lag()) / seconds)
-                        : OptionalDouble.empty(),
-                seconds,
-                left,
-                described);
+        GroupFacts facts = GroupFacts.of(name, now);
+        if (seconds <= 0 || now.done() < before.done()) {
+            return facts;
+        }
+        long arrived = now.done()
+                + now.unread().lag()
+                - before.done()
+                - before.unread().lag();
+        return facts.measured(
+                OptionalDouble.of(Math.max(0, now.taken() - before.taken()) / seconds),
+                OptionalDouble.of(Math.max(0, arrived) / seconds),
+                seconds);
     }
 
-    private Look look(AdminClient admin) {
+    private Look look(AdminClient admin, List<Group> groups) {
         List<JsonNode> rows = new ArrayList<>();
-        for (Group where : admin.groups()) {
+        for (Group where : groups) {
             ListGroupsCommand.row(admin, where, name).ifPresent(rows::add);
         }
         return new Look(System.nanoTime(), GroupSum.of(rows));
     }
 
-    private int show(List<Reason> reasons) {
-        boolean wrong = reasons.stream().anyMatch(reason -> reason.kind().equals("wrong"));
+    private int show(List<Trouble> reasons) {
+        boolean wrong = reasons.stream().anyMatch(reason -> reason.kind().level() == Level.WRONG);
         ObjectNode body = Output.object().put("name", name);
         var list = body.putArray("reasons");
         reasons.forEach(reason -> list.add(reason.json()));
         common.show("ConsumerGroupExplanation", body, () -> {
             StringBuilder text = new StringBuilder();
-            for (Reason reason : reasons) {
-                text.append(reason.kind().equals("wrong") ? "!! " : "")
+            for (Trouble reason : reasons) {
+                text.append(reason.kind().level() == Level.WRONG ? "!! " : "")
                         .append(ControlCharacters.shown(reason.what()))
                         .append(System.lineSeparator());
                 if (!reason.next().isEmpty()) {

@@ -48,6 +48,7 @@ import picocli.CommandLine.Parameters;
             SeekCommands.Seek.class,
             SeekCommands.Skip.class,
             DropFilterCommand.class,
+            ForgetTopicCommand.class,
             DeleteGroupCommand.class
         })
 public final class GroupCommand extends CommandGroup {
@@ -134,7 +135,7 @@ public final class GroupCommand extends CommandGroup {
                 .json("expression", GroupFilter::getExpression)
                 .json("sql", GroupFilter::getSql);
 
-        private static final Fields<RefusedFilter> REFUSED = new Fields<RefusedFilter>()
+        static final Fields<RefusedFilter> REFUSED = new Fields<RefusedFilter>()
                 .json("client", RefusedFilter::getClientId)
                 .json("topic", RefusedFilter::getTopic)
                 .json("expression", RefusedFilter::getExpression)

@@ -13,6 +13,7 @@ import io.argosy.cli.output.Screen;
 import io.argosy.cli.output.Watching;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.GroupFigures;
+import io.argosy.proto.v1.GroupTopicFigures;
 import io.argosy.proto.v1.ListGroupsRequest;
 import io.argosy.proto.v1.ListGroupsResponse;
 import io.argosy.proto.v1.PausedGroup;
@@ -38,7 +39,7 @@ import picocli.CommandLine.Option;
             "A group that reads from several broker groups has a line for each: one of them may be slow.",
             "Ends with 5 if a broker group could not be asked."
         })
-final class ListGroupsCommand extends OnCluster implements Callable<Integer> {
+public final class ListGroupsCommand extends OnCluster implements Callable<Integer> {
 
     /** What comes first, as it is typed. */
     enum Order {
@@ -70,11 +71,33 @@ final class ListGroupsCommand extends OnCluster implements Callable<Integer> {
 
         /** Since the oldest unread message was stored; empty if there is none. */
         Optional<Duration> age() {
-            return figures.map(GroupFigures::getOldestUnreadMillis)
-                    .filter(oldest -> oldest > 0)
-                    .map(oldest -> Duration.ofMillis(Math.max(0, atMillis - oldest)));
+            return figures.flatMap(known -> since(known.getOldestUnreadMillis()));
+        }
+
+        private Optional<Duration> since(long oldestMillis) {
+            return oldestMillis == 0
+                    ? Optional.empty()
+                    : Optional.of(Duration.ofMillis(Math.max(0, atMillis - oldestMillis)));
+        }
+
+        List<InTopic> byTopic() {
+            return figures.stream()
+                    .flatMap(known -> known.getByTopicList().stream())
+                    .map(topic -> new InTopic(
+                            topic, since(topic.getOldestUnreadMillis()).orElse(Duration.ZERO)))
+                    .toList();
         }
     }
+
+    /** @param age of its oldest unread message */
+    private record InTopic(GroupTopicFigures figures, Duration age) {}
+
+    private static final Fields<InTopic> IN_TOPIC = new Fields<InTopic>()
+            .json("topic", topic -> topic.figures.getTopic())
+            .json("lag", topic -> topic.figures.getLag())
+            .json("lagSeconds", topic -> topic.age.toMillis() / 1e3)
+            .json("inFlight", topic -> topic.figures.getInFlight())
+            .json("subscribed", topic -> topic.figures.getSubscribed());
 
     /** @param rate since the look before; empty if there was none */
     private record Row(Listed group, String brokerGroup, Optional<Rate> rate) {
@@ -111,6 +134,10 @@ final class ListGroupsCommand extends OnCluster implements Callable<Integer> {
                     "topics",
                     row -> row.figure(GroupFigures::getTopicsList),
                     Look.SPARSE.leftOut(2).broken())
+            .json("byTopic", row -> row.figure(any -> IN_TOPIC.array(row.group.byTopic())))
+            .json(
+                    "refusedFilters",
+                    row -> row.figure(known -> GroupCommand.Describe.REFUSED.array(known.getRefusedFiltersList())))
             .both(
                     "TAKEN/S",
                     "takenPerSecond",
@@ -189,6 +216,13 @@ final class ListGroupsCommand extends OnCluster implements Callable<Integer> {
                         Optional.ofNullable(paused.get(name)),
                         Optional.ofNullable(figures.get(name)),
                         page.getFiguresMillis()))
+                .toList();
+    }
+
+    /** All groups of a broker group, as this command prints them. */
+    public static List<ObjectNode> rows(AdminClient admin, Group where) {
+        return admin.askAll(where, GROUPS).stream()
+                .map(group -> FIELDS.json(new Row(group, where.name(), Optional.empty())))
                 .toList();
     }
 

@@ -14,6 +14,7 @@ import io.argosy.proto.v1.EncryptionInfo;
 import io.argosy.proto.v1.FullTopic;
 import io.argosy.proto.v1.MemberInfo;
 import io.argosy.proto.v1.NameServerInfo;
+import io.argosy.proto.v1.PeerProgress;
 import io.argosy.proto.v1.StoppedReplica;
 import java.util.ArrayList;
 import java.util.List;
@@ -332,6 +333,39 @@ final class ClusterHealthTest {
     }
 
     @Test
+    void aDeadReplicaIsOneLineThatSaysWhatTheNextOneWouldCost() {
+        DescribeReplicaResponse.Builder leader = answer(1, "LEADER")
+                .addPeers(PeerProgress.newBuilder()
+                        .setReplicaId(3)
+                        .setSilent(true)
+                        .setSilentMillis(52_900));
+        SeenReplica[] all = {seen(leader), seen(answer(2, "FOLLOWER")), silent(3, "connection refused")};
+
+        assertThat(problems(all))
+                .containsExactly("replica g1/3 is silent: the last answer to its leader is 52.9 s old. Nothing is lost;"
+                        + " one more, and writing stops. Start it, or look at its machine.");
+
+        for (int id = 4; id <= 5; id++) {
+            leader.addMembers(MemberInfo.newBuilder().setReplicaId(id).setVoter(true));
+        }
+        assertThat(problems(seen(leader), seen(answer(3, "FOLLOWER"))))
+                .singleElement()
+                .asString()
+                .contains("1 more may fail", "It runs");
+    }
+
+    @Test
+    void aGroupOfWhichNoReplicaIsHeardIsOneLine() {
+        Replica gone = new Replica(1, "127.0.0.1:1", "127.0.0.1:3", false);
+        SeenReplica down = new SeenReplica(GROUP, gone, Optional.empty(), "refused");
+
+        assertThat(problems(down, down, down)).singleElement().asString().contains("none of its replicas answers");
+        assertThat(problems(silent(1, "no route"), silent(2, "no route")))
+                .as("the name server hears them")
+                .containsExactly("replica g1/1: no route", "replica g1/2: no route");
+    }
+
+    @Test
     void thoseThatAreKeptOutAreNamedWithTheReason() {
         ClusterDescription cluster = new ClusterDescription(
                 List.of(GROUP), List.of(new Refused("g1", 1, "127.0.0.1:24110", "another group has this name")));
@@ -381,8 +415,8 @@ final class ClusterHealthTest {
         assertThat(health.problems()).isEmpty();
         assertThat(health.notes())
                 .containsExactly(
-                        "consumer group slow has lost 9820 messages of topic load unread: 'argosy group describe"
-                                + " slow' shows where it stands");
+                        "consumer group slow: It has lost 9820 messages of topic load unread. argosy group describe"
+                                + " slow shows where it stands.");
     }
 
     @Test

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.broker.feature.Feature;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestPorts;
+import io.argosy.cli.TroubledCluster;
 import io.argosy.cli.basics.ExitCodes;
 import io.argosy.cli.connection.AdminClient;
 import io.argosy.cli.connection.CommonOptions;
@@ -24,6 +25,7 @@ import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.DeleteGroupRequest;
+import io.argosy.proto.v1.GaugeValue;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -139,6 +141,85 @@ final class SettingsCommandsTest {
         assertThat(run("dlq", "show", "strict", "other").code()).isEqualTo(ExitCodes.REFUSED);
         assertThat(run("dlq", "show", "nobody").code()).isZero();
         assertThat(run("group", "describe", "strict").out()).contains("1 attempts", "lag 0");
+
+        assertThat(lettersOf("strict")).isEqualTo("1 stored, 1 wait, 0 again");
+        assertThat(run("dlq", "redrive", "strict").code()).isZero();
+        assertThat(lettersOf("strict")).isEqualTo("1 stored, 0 wait, 0 again");
+        assertThat(run("dlq", "list", "--waiting").out()).doesNotContain("strict");
+        try (PushConsumer consumer = client.pushConsumer("strict")
+                .subscribe("jobs")
+                .listener(message -> ConsumeResult.FAILURE)
+                .build()) {
+            await().atMost(Duration.ofSeconds(60))
+                    .untilAsserted(() -> assertThat(lettersOf("strict")).isEqualTo("2 stored, 1 wait, 1 again"));
+            assertThat(consumer.cachedMessages()).isNotNegative();
+        }
+        assertThat(run("cluster", "status").out())
+                .contains("note: consumer group strict: 1 dead letter waits. 1 had been sent back, and failed again.");
+    }
+
+    private String lettersOf(String group) throws IOException {
+        JsonNode row = run("dlq", "list", group, "-o", "json").json().at("/items/0");
+        return row.get("letters") + " stored, " + row.get("waiting") + " wait, " + row.get("failedAgain") + " again";
+    }
+
+    @Test
+    void aTopicThatAGroupHasLeftIsNamedAndForgotten() throws IOException {
+        try (Producer producer = client.producer().build()) {
+            for (String topic : List.of("stays", "left")) {
+                run("topic", "create", topic, "--queues", "1");
+                producer.send(Message.of(topic, new byte[] {1}));
+                assertThat(run("consume", topic, "--group", "shop", "--count", "1", "--timeout", "60s")
+                                .code())
+                        .isZero();
+            }
+            producer.send(Message.of("left", new byte[] {2}));
+            producer.send(Message.of("stays", new byte[] {2}));
+        }
+        try (SimpleConsumer consumer =
+                client.simpleConsumer("shop").subscribe("stays").build()) {
+            consumer.ack(receive(consumer));
+            await().atMost(Duration.ofSeconds(60))
+                    .untilAsserted(() -> assertThat(run("group", "explain", "shop", "--for", "1ms")
+                                    .out())
+                            .contains("None of its consumers reads left any more", "argosy group forget shop left"));
+
+            assertThat(run("group", "forget", "shop", "left").code()).isEqualTo(ExitCodes.USAGE);
+            assertThat(run("group", "forget", "shop", "stays", "--yes").err()).contains("reads topic stays");
+            assertThat(run("group", "forget", "shop", "left", "--yes").code()).isZero();
+            assertThat(run("group", "forget", "shop", "left", "--yes").err()).contains("has read nothing of");
+
+            JsonNode group = run("group", "describe", "shop", "-o", "json").json();
+            assertThat(group.get("queues").findValuesAsText("topic")).containsExactly("stays");
+            assertThat(group.at("/queues/0/baseOffset").asInt()).isEqualTo(2);
+        }
+        try (SimpleConsumer back =
+                client.simpleConsumer("shop").subscribe("left").build()) {
+            assertThat(receive(back).body()).as("as in a new topic").containsExactly(1);
+        }
+    }
+
+    /** A gauge that is renamed would end its trouble without a word. */
+    @Test
+    void replicasTellTheGaugesThatTroublesGoBy() {
+        Asking asking = new Asking();
+        new CommandLine(asking)
+                .setCaseInsensitiveEnumValuesAllowed(true)
+                .parseArgs(
+                        "-e",
+                        cluster.endpoints(),
+                        "--secret-file",
+                        cluster.secretFile().toString());
+        try (AdminClient admin = asking.options.admin()) {
+            List<GaugeValue> gauges = admin.describe(admin.groups().get(0)).getGaugesList();
+
+            assertThat(gauges).extracting(GaugeValue::getName).hasSameElementsAs(TroubledCluster.GAUGES);
+            assertThat(gauges)
+                    .filteredOn(gauge -> gauge.getName().contains("follower"))
+                    .extracting(GaugeValue::getLabel)
+                    .hasSize(2)
+                    .isSubsetOf("1", "2", "3");
+        }
     }
 
     @Test

@@ -196,7 +196,7 @@ let groupCount = 1, user = '';
 const guest = () => user && [h('span', {}, name(user)), h('button.quiet', { type: 'button', onclick: leave }, L('Log out', '退出'))];
 
 const navList = page => h('ul', {}, places.map(([key, en, zh]) => h('li', {}, h('a', { href: link(key), 'aria-current': key === page ? 'page' : null }, h('span', {}, L(en, zh)),
-  marks[key] && h('span.count.' + (key === 'dead' ? 'late' : 'wrong'), { 'aria-label': L(`${marks[key]} to look at`, `${marks[key]} 项需要查看`) }, shape(key === 'dead' ? 'late' : 'wrong'), String(marks[key]))))));
+  marks[key] && h('span.count.' + marks[key].kind, { 'aria-label': L(`${marks[key].count} to look at`, `${marks[key].count} 项需要查看`) }, shape(marks[key].kind), String(marks[key].count))))));
 
 function frame(page) {
   const themes = [['system', L('System', '跟随系统')], ['light', L('Light', '浅色')], ['dark', L('Dark', '深色')]];
@@ -244,8 +244,8 @@ async function refresh(focus) {
   document.title = `${title ? title.textContent : ''} · Argosy`;
   morph(document.querySelector('nav ul'), navList(page));
   if (focus) document.querySelector('main').focus({ preventScroll: true });
-  // To count dead letters and to search the log is much work for the cluster: a person asks for it.
-  const once = page === 'messages' || (page === 'dead' && thing);
+  // To search the log is much work for the cluster: a person asks for it.
+  const once = page === 'messages';
   if (!once || shown.querySelector('[aria-busy], [data-again]')) timer = setTimeout(refresh, AGAIN_MILLIS);
 }
 
@@ -258,7 +258,7 @@ export function mark(answer) {
   if (!answer.marks) return;
   Object.keys(marks).forEach(key => delete marks[key]);
   Object.assign(marks, answer.marks);
-  groupCount = answer.brokerGroups.length;
+  groupCount = answer.brokerGroups?.length || groupCount;
 }
 
 function draw(event) {

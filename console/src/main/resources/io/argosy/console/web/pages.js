@@ -1,8 +1,9 @@
 // The pages. Each begins with how things are, in a sentence; then the command that says the same; then figures.
 
-import { L, b, big, breaks, clock, clocks, command, gigabytes, h, last, line, n, name, now, one, option, say, shape, span, state, table } from './parts.js';
+import { L, b, big, breaks, clock, command, gigabytes, h, last, n, name, now, one, option, say, shape, span, state, table } from './parts.js';
 import { bar, byHour, histogram, lagChart, spark } from './charts.js';
 import { actButton, ask, link, mark } from './frame.js';
+import { level, place, sentences as told, title as titleOf } from './troubles.js';
 
 export const routes = {};
 
@@ -27,7 +28,7 @@ export const noTopics = a => none(a, 'There are no topics yet.', '还没有主�
 
 export const noReader = a => none(a, 'No consumer group reads it.', '没有消费组读取它。', 'No consumer group that you may see reads it.', '您可以查看的消费组都不读取它。');
 
-const rate = value => (value === null || value === undefined ? '–' : value > 0 && value < 10 ? value.toFixed(1) : n(value));
+export const rate = value => (value === null || value === undefined ? '–' : value > 0 && value < 10 ? value.toFixed(1) : n(value));
 
 routes.waits = () => h('div.page', { 'aria-busy': 'true' }, h('header.head', {}, h('p.sentence.faint', {}, L('Asking the cluster …', '正在询问集群……'))),
   h('div.w12.blank', { 'aria-hidden': 'true' }, Array.from({ length: 8 }, () => h('i'))));
@@ -44,9 +45,13 @@ const OLD_MILLIS = 30000;
 
 const banner = (title, text) => h('aside.banner', { role: 'alert' }, shape('wrong'), h('div', {}, h('b', {}, title), h('p', {}, text)));
 
+const noBroker = a => say('No broker has answered since {at}.', '自 {at} 起没有 broker 应答。', { at: clock(a.at) });
+
 /** What the reader must know of all figures on the page. */
 const warnings = a => {
   const at = clock(a.at, true);
+  // The overview says it in its first sentence.
+  if (a.down) return a.needed ? [] : banner(noBroker(a), L('The figures below are from then.', '以下是当时的数据。'));
   return [
     a.problem ? banner(say('These figures are from {at}. Newer ones did not come:', '以下数据截至 {at}，之后未能更新：', { at }), a.problem)
       : a.now - a.at > OLD_MILLIS && banner(say('These figures are from {at}.', '以下数据截至 {at}。', { at }), L('The cluster takes long to answer: a machine may be off.', '集群应答缓慢：可能有机器停机。')),
@@ -74,9 +79,10 @@ const states = {
   UNKNOWN: () => state('none', L('not known', '未知')),
   GROWS: () => state('wrong', L('falls behind', '越落越多')), STANDS: () => state('wrong', L('takes nothing', '停滞')), NO_CONSUMER: () => state('wrong', L('no consumer', '没有消费者')),
   SHRINKS: () => state('late', L('catches up', '正在追赶')), LATE: () => state('late', L('late', '落后')), PAUSED: () => state('rest', L('paused', '已暂停')), KEEPS: () => state('well', L('keeps up', '正常')),
+  REFUSED_FILTER: () => state('wrong', L('filter refused', '过滤条件被拒绝')), LEFT_TOPIC: () => state('late', L('left a topic', '不再读取某主题')),
 };
 
-const goneAt = g => (g.state === 'SHRINKS' ? (g.etaSeconds < 864e4 ? clock(now + g.etaSeconds * 1000) : L('in months', '数月后')) : ['KEEPS', 'PAUSED', 'LATE', 'UNKNOWN'].includes(g.state) ? '–' : L('never', '不会'));
+const goneAt = g => (g.state === 'SHRINKS' ? (g.etaSeconds < 864e4 ? clock(now + g.etaSeconds * 1000) : L('in months', '数月后')) : ['GROWS', 'STANDS', 'NO_CONSUMER'].includes(g.state) ? L('never', '不会') : '–');
 
 const groupColumns = [
   { en: 'Consumer group', zh: '消费组', wide: true }, { en: 'State', zh: '状态' }, { en: 'Unread', zh: '未读', num: true }, { en: 'Oldest unread', zh: '最早未读', num: true, less: true },
@@ -87,27 +93,26 @@ const some = (list, places) => places.map(i => list[i]);
 
 // ---------------------------------------------------------------- overview
 
-const problem = (kind, title, href, text, button) => h('li.problem', {}, shape(kind), h('div', {}, h('h2', {}, h('a', { href }, title)), h('p', {}, text)), h('div.acts', {}, h('a.button', { href }, button)));
-
-const problems = {
-  CLUSTER: p => problem('wrong', L('The cluster', '集群'), link('cluster'), p.text, L('See the replicas', '查看副本')),
-  GROWS: p => problem('wrong', say('{g} falls behind', '{g} 越落越多', { g: p.thing }), link('groups', p.thing), say('{n} messages are unread, and more arrive than it reads.', '有 {n} 条未读，到达速度超过消费速度。', { n: b(big(p.messages)) }), L('See why', '查看原因')),
-  STANDS: p => problem('wrong', say('{g} takes nothing', '{g} 停滞', { g: p.thing }), link('groups', p.thing), say('{n} messages are unread. Its consumers are connected, and have acknowledged none for a minute.', '有 {n} 条未读。消费者在线，但一分钟内没有确认任何消息。', { n: b(big(p.messages)) }), L('See why', '查看原因')),
-  NO_CONSUMER: p => problem('wrong', say('{g} has no consumer', '{g} 没有消费者', { g: p.thing }), link('groups', p.thing), say('{n} messages wait.', '有 {n} 条消息在等待。', { n: b(big(p.messages)) }), L('See why', '查看原因')),
-  LETTERS: p => problem('late', say('{g} has {n} dead {l}', '{g} 有 {n} 条死信', { g: p.thing, n: n(p.messages), l: one(p.messages, 'letter', 'letters') }), link('dead', p.thing), L('Given up, or moved there by hand, and not sent back yet.', '被放弃或由管理员移出，尚未送回。'), L('Look at them', '查看死信')),
-};
+/** What to do stands on the page that it leads to; for replicas, where no button does it, here as well. */
+function trouble(t) {
+  const [at, thing, button] = place(t), href = link(at, thing), [what, next] = told(t);
+  return h('li.problem', {}, shape(level(t)), h('div', {}, h('h2', {}, h('a', { href }, titleOf(t))), h('p', {}, breaks(what), at === 'cluster' && [L(' ', ''), next])), h('div.acts', {}, h('a.button', { href }, button)));
+}
 
 routes[''] = () => page('overview', null, L('Overview', '概览'), ['argosy', 'cluster', 'status'], a => {
-  const f = a.figures, count = a.all;
-  return [
+  const f = a.figures, count = a.needed;
+  const top = [
     head({
       title: L('Overview', '概览'),
-      sentence: count ? say('{things} {need} you.', '有{things}需要处理。', { things: b(L(count === 1 ? 'One thing' : `${count} things`, ` ${count} 件事`)), need: one(count, 'needs', 'need') })
+      sentence: a.down ? noBroker(a) : count ? say('{things} {need} you.', '有{things}需要处理。', { things: b(L(count === 1 ? 'One thing' : `${n(count)} things`, ` ${n(count)} 件事`)), need: one(count, 'needs', 'need') })
         : a.unknown ? wellDone(a) : L('Messages flow, and nothing needs you.', '消息收发正常，没有需要处理的事。'),
       says: ['argosy', 'cluster', 'status'],
     }),
-    count > 0 && h('ol.problems.w12', {}, a.problems.map(p => problems[p.what](p))),
-    count > a.problems.length && h('p.small.w12', {}, h('a', { href: link('groups') }, L(`${n(count - a.problems.length)} more`, `另有 ${n(count - a.problems.length)} 件`))),
+    a.troubles.length > 0 && h('ol.problems.w12', {}, a.troubles.map(trouble)),
+    a.more > 0 && h('p.small.w12', {}, L(`${n(a.more)} more of these kinds: `, `另有 ${n(a.more)} 件同类的事：`), h('a', { href: link('groups') }, L('consumer groups', '消费组')), L(', ', '、'), h('a', { href: link('dead') }, L('dead letters', '死信'))),
+  ];
+  return a.down ? top : [
+    top,
     figures([
       [L('In, messages/s', '写入，条/秒'), rate(f.in)],
       [L('Out, messages/s', '消费，条/秒'), rate(f.out)],
@@ -208,7 +213,7 @@ routes.groups = (thing, query) => (thing ? groupPage(thing, query) : page('group
     head({
       title: L('Consumer groups', '消费组'), says: ['argosy', 'group', 'list', '--sort', 'lag'],
       sentence: !a.all && !query.get('find') ? none(a, 'There are no consumer groups yet. The first consumer makes one.', '还没有消费组。第一个消费者会自动创建。', 'There are no consumer groups that you may see.', '没有您可以查看的消费组。')
-        : a.wrong ? say('{late} {groups} {need} you.', '有 {late} 个消费组需要处理。', { late: b(n(a.wrong)), groups: one(a.wrong, 'group', 'groups'), need: one(a.wrong, 'needs', 'need') }) : wellDone(a, L('All groups keep up, or catch up.', '所有消费组都跟得上或正在追赶。')),
+        : a.wrong ? say('{late} {groups} {need} you.', '有 {late} 个消费组需要处理。', { late: b(n(a.wrong)), groups: one(a.wrong, 'group', 'groups'), need: one(a.wrong, 'needs', 'need') }) : wellDone(a, L('All groups keep up.', '所有消费组都跟得上。')),
     }),
     list.tools([['', L('Worst first', '问题优先')], ['lag', L('Unread', '未读')], ['name', L('Name', '名称')]]),
     h('div.w12', {}, table(groupColumns, a.items.map(groupRow), L('Consumer groups', '消费组'))), list.pager(),
@@ -217,26 +222,15 @@ routes.groups = (thing, query) => (thing ? groupPage(thing, query) : page('group
 
 const reason = (kind, title, text, acts) => h('li', {}, shape(kind), h('div', {}, h('h3', {}, title), h('p', {}, text)), h('div.acts', {}, acts));
 
-/** The rules are the server's (`argosy group explain`): here are their words in Chinese, and what can be done about them on a page. */
-const chinese = {
-  PAUSED: r => [`已暂停到 ${clocks(r.until)}${r.reason ? '：' + r.reason : ''}。`, ''],
-  NO_CONSUMER: (r, group) => [`没有消费者连接，有 ${n(r.lag)} 条消息在等待。${r.client ? `最后一个 ${r.client} 于 ${clock(Date.parse(r.at))} 离开。` : ''}`, `请启动消费者。如果不再需要该组，请删除：${line(['argosy', 'group', 'delete', ...last(group)])}`],
-  GROWS: r => [`到达速度超过消费速度：${n(r.clients)} 个消费者每秒处理 ${rate(r.taking)} 条，每秒到达 ${rate(r.arriving)} 条。`, '请增加消费者，或提高其速度。'],
-  FEWER: r => [`最近一小时内有 ${n(r.left)} 个消费者失联，最后一个在 ${clock(Date.parse(r.at))}。剩下的每秒处理 ${rate(r.taking)} 条，每秒到达 ${rate(r.arriving)} 条。`, `请查明 ${r.client} 等为何结束，并恢复到原来的数量。`],
-  STANDS: r => [`消费者在线，但没有确认任何消息。它们手上有 ${n(r.inFlight)} 条。`, r.inFlight ? '请查看应用日志。' : '请检查它们的过滤条件。'],
-  REFUSED_FILTER: r => [`客户端 ${r.client} 在 ${r.topic} 中收不到消息，过滤条件被拒绝：${r.expression}`, r.next],
-  FAILING: r => [`${r.topic} 的一条消息已失败 ${n(r.attempts)} 次：队列 ${r.queueId}，位点 ${r.offset}。`, '在有序主题中，同一消息组的后续消息都在等待它。argosy dlq move 可以把它移开。'],
-  ABSENT_FILTER: r => [`${r.topic} 有 ${n(r.messages)} 条消息在等待目前没有消费者使用的过滤条件：${r.expression}`, '请启动对应的消费者，或删除该过滤条件：argosy group drop-filter'],
-  FAILURE: r => [`${r.topic} 有${r.more ? '至少' : ''} ${n(r.messages)} 条消息失败：${r.failure}`, '请排除原因：最后一次投递失败后，消息会成为死信。'],
-  STAYS: r => [`已落后，且差距不变：每秒处理与到达均为 ${rate(r.taking)} 条。`, '请增加消费者，直到追平。'],
-  KEEPS: () => ['一切正常，跟得上。', ''], SHRINKS: r => [`现在没有：每秒处理 ${rate(r.taking)} 条，每秒到达 ${rate(r.arriving)} 条。`, ''], 
-  LATE: (r, group) => (r.taking === null ? ['已落后，消费速度尚不清楚。', ''] : [`已落后，在测量的 ${n(r.seconds)} 秒内没有确认任何消息。`, `消费者可能每条消息都要处理很久：${line(['argosy', 'group', 'explain', '--for', '1m', ...last(group)])} 会给出更多信息。`]),
-};
+const forget = (group, topic, where) => ({
+  where, title: say('Let {g} forget {t}', '让 {g} 忘记 {t}', { g: group, t: topic }), text: L('Its messages no longer count as unread. The other topics of the group stay as they are.', '该主题的消息不再计为未读。该组的其他主题不受影响。'),
+  command: () => ['argosy', 'group', 'forget', '--yes', ...names(group, topic)], undo: L('This cannot be taken back: if the group reads the topic again, it begins as in a new one.', '此操作无法撤销：该组若再读取这个主题，会像读取新主题一样开始。'), verb: L('Forget it', '忘记'), done: L('Forgotten.', '已忘记。'),
+});
 
 const holds = (group, where, r) => {
-  const told = [r.what, r.next].map(clocks);
-  const [what, next] = L(told, chinese[r.code]?.(r, group) || told);
-  return reason(r.kind, breaks(what), next, r.code === 'PAUSED' ? actButton(L('Resume now', '立即恢复'), () => resume(group, where)) : ['FEWER', 'NO_CONSUMER'].includes(r.code) && r.client && h('a.button', { href: link('clients', '', { find: group }) }, L('Who left', '谁离开了')));
+  const [what, next] = told(r);
+  return reason(level(r), breaks(what), next, r.code === 'LEFT_TOPIC' ? actButton(L('Forget it …', '忘记……'), () => forget(group, r.topic, where))
+    : r.page === 'dead' ? h('a.button', { href: link('dead', group) }, place(r)[2]) : r.code === 'PAUSED' ? actButton(L('Resume now', '立即恢复'), () => resume(group, where)) : ['FEWER', 'NO_CONSUMER'].includes(r.code) && r.client && h('a.button', { href: link('clients', '', { find: group }) }, L('Who left', '谁离开了')));
 };
 
 const resume = (group, where) => ({ where, title: say('Resume {g}', '恢复 {g}', { g: group }), text: L('Its consumers get messages again within a second.', '消费者会在一秒内重新收到消息。'), command: () => ['argosy', 'group', 'resume', ...last(group)], verb: L('Resume', '恢复'), done: L('Resumed.', '已恢复。') });
@@ -272,6 +266,8 @@ const groupPage = (thing, query) => page('groups/' + encodeURIComponent(thing), 
     PAUSED: () => say('It is paused. {lag} messages wait.', '已暂停，有 {lag} 条在等待。', { lag: b(big(f.lag)) }),
     NO_CONSUMER: () => say('No consumer reads. {lag} messages wait.', '没有消费者，有 {lag} 条在等待。', { lag: b(big(f.lag)) }),
     KEEPS: () => L('It keeps up.', '消费正常。'),
+    REFUSED_FILTER: () => L('A consumer gets nothing: its filter is refused.', '有消费者收不到消息：过滤条件被拒绝。'),
+    LEFT_TOPIC: () => L('It keeps up, except in a topic that it no longer reads.', '消费正常，但有一个主题已不再读取。'),
   };
   const net = f.taking !== null && f.arriving !== null ? f.taking - f.arriving : 0;
   const future = f.state === 'SHRINKS' ? { seconds: f.etaSeconds, value: 0, text: L(`gone at ${goneAt(f)}`, `${goneAt(f)} 追平`), kind: '' }
@@ -325,17 +321,24 @@ const REASONS_SHOWN = 12;
 routes.dead = (thing, query) => (thing ? deadPage(thing) : page('dead', query, L('Dead letters', '死信'), ['argosy', 'dlq', 'list'], a => {
   const list = listing('dead', query, a, L('Part of a name', '名称包含'));
   return [
-    head({ title: L('Dead letters', '死信'), sentence: a.letters === null ? L('How many there are is not known.', '死信数量未知。') : a.letters ? say('{n} dead {l}.', '有 {n} 条死信等待处理。', { n: b(n(a.letters)), l: one(a.letters, 'letter waits', 'letters wait') }) : none(a, 'There are no dead letters.', '没有死信。', 'There are no dead letters that you may see.', '没有您可以查看的死信。'), more: a.letters ? L('They wait here until somebody sends them back, or their time is over.', '它们会留在这里，直到有人送回或到期。') : L('A message comes here if a group fails on it as often as it may, or if somebody moves it here.', '消费组用完全部投递次数仍失败的消息，以及由管理员移出的消息，会进入这里。'), says: ['argosy', 'dlq', 'list'] }),
-    a.items.length > 0 && h('div.w12', {}, table([{ en: 'Consumer group', zh: '消费组', wide: true }, { en: 'Letters', zh: '死信数', num: true }], a.items.map(g => [name(g.name, link('dead', g.name)), n(g.deadLetters)]), L('Dead letters', '死信'))),
+    head({ title: L('Dead letters', '死信'), sentence: a.letters === null ? L('How many there are is not known.', '死信数量未知。') : a.letters ? say('{n} dead {l}.', '有 {n} 条死信等待处理。', { n: b(n(a.letters)), l: one(a.letters, 'letter waits', 'letters wait') }) : none(a, 'No dead letter waits.', '没有死信等待处理。', 'No dead letter that you may see waits.', '没有您可以查看的死信等待处理。'), more: a.letters ? L('They wait here until somebody sends them back, or their time is over.', '它们会留在这里，直到有人送回或到期。') : L('A message comes here if a group fails on it as often as it may, or if somebody moves it here.', '消费组用完全部投递次数仍失败的消息，以及由管理员移出的消息，会进入这里。'), says: ['argosy', 'dlq', 'list', '--waiting'] }),
+    a.items.length > 0 && h('div.w12', {}, table([{ en: 'Consumer group', zh: '消费组', wide: true }, { en: 'Waiting', zh: '等待处理', num: true }, { en: 'Failed again', zh: '再次失败', num: true }], a.items.map(g => [name(g.name, link('dead', g.name)), n(g.deadLetters), g.failedAgain ? n(g.failedAgain) + (g.moreFailedAgain ? '+' : '') : '–']), L('Dead letters', '死信'))),
     a.all > 25 && list.pager(),
   ];
 }));
 
-const deadPage = thing => page('dead/' + encodeURIComponent(thing), null, thing, ['argosy', 'dlq', 'reasons', ...last(thing)], a => {
+/** The last answer for which letters were read. That is much work for the cluster: later ones bring only numbers, until letters come or are deleted. */
+let read = {};
+
+const wentBack = f => f?.failedAgain > 0 && say('{back} went back, {again} failed again.', '已送回 {back} 条，{again} 条再次失败。', { back: n(f.all - f.deadLetters), again: (f.moreFailedAgain ? L('at least ', '至少 ') : '') + n(f.failedAgain) });
+
+const deadPage = (thing, before = read) => page('dead/' + encodeURIComponent(thing), before.counted && { counted: before.counted }, thing, ['argosy', 'dlq', 'reasons', ...last(thing)], answer => {
+  const a = answer.letters ? (read = answer) : { ...answer, letters: before.letters, newest: before.newest };
   const newest = a.newest?.items || [], letters = a.letters.reasons.slice(0, REASONS_SHOWN), rarer = a.letters.reasons.length - letters.length, all = a.letters.letters, waiting = a.figures ? a.figures.deadLetters : all, back = a.figures?.brokerGroups, most = Math.max(...letters.map(l => l.letters), 1);
   return [
     head({ up: ['dead', L('Dead letters', '死信')], title: thing, says: ['argosy', 'dlq', 'reasons', ...last(thing)], 
       sentence: waiting ? say('{n} {l}.', '有 {n} 条死信等待处理。', { n: b(n(waiting)), l: one(waiting, 'letter waits', 'letters wait') }) : waiting === null ? L('How many letters wait is not known.', '等待处理的死信数量未知。') : all ? L('All letters have gone back.', '所有死信都已送回。') : L('This group has no dead letters.', '该组没有死信。'),
+      more: wentBack(a.figures),
       acts: all > 0 && waiting !== 0 && actButton(L('Send them back …', '送回……'), () => sendBack(thing, letters, '*', back), true) }),
     all > 0 && part(L('Why they are here', '为什么在这里'), 12, 
       h('p.small', {}, a.letters.lookedAt < all ? L(`By the newest ${n(a.letters.lookedAt)} of ${n(all)}, those that have gone back as well.`, `根据 ${n(all)} 条中最新的 ${n(a.letters.lookedAt)} 条，包括已送回的。`) : waiting !== all && L(`Of all ${n(all)}, those that have gone back as well.`, `共 ${n(all)} 条，包括已送回的。`)), table([{ en: 'Reason', zh: '原因', wide: true }, { en: 'From', zh: '来源' }, { en: 'Letters', zh: '死信数', num: true }, { en: 'Share', zh: '占比' }, { en: 'First', zh: '最早', num: true, less: true }, { en: 'Last', zh: '最近', num: true, less: true }, { en: '', zh: '', acts: true }],
@@ -395,10 +398,10 @@ routes.transactions = () => page('transactions', null, L('Transactions', '事务
 const roles = { LEADER: () => state('well', L('leads', '主节点')), FOLLOWER: () => state('well', L('follows', '从节点')), LEARNER: () => state('late', L('learns', '学习中')) };
 
 routes.cluster = () => page('cluster', null, L('Cluster', '集群'), ['argosy', 'cluster', 'status'], a => {
-  const c = a.cluster, groups = c.groups || [], count = c.problems.length;
+  const c = a.cluster, groups = c.groups || [], count = a.marks.cluster?.count;
   return [
     head({ title: L('Cluster', '集群'), says: ['argosy', 'cluster', 'status'], sentence: count ? say('{n} {t} wrong.', '有 {n} 处异常。', { n: b(n(count)), t: one(count, 'thing is', 'things are') }) : c.lacks ? L('You see names and leaders alone.', '您只能看到名称和主节点。') : L('All replicas work.', '所有副本正常。'), more: c.lacks }),
-    (count > 0 || c.notes.length > 0) && h('ol.reasons.w12', {}, c.problems.map(text => h('li', {}, shape('wrong'), h('div', {}, h('p', {}, breaks(clocks(text)))))), c.notes.map(text => h('li', {}, shape('none'), h('div', {}, h('p', {}, breaks(clocks(text))))))),
+    a.troubles.length > 0 && h('ol.reasons.w12', {}, a.troubles.map(t => reason(level(t), titleOf(t), breaks(told(t).join(' '))))),
     groups.map(g => part(null, 12,
       h('div.bar-head', {}, h('h2', {}, g.name), h('p.small', {}, g.leaderId ? L(`replica ${g.leaderId} leads, term ${g.term}`, `副本 ${g.leaderId} 为主节点，任期 ${g.term}`) : L('no leader', '没有主节点')),
         g.leaderId > 0 && g.replicas.length > 1 && !a.user && actButton(L('Hand over …', '移交……'), () => ({

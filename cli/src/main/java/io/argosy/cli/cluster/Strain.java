@@ -1,0 +1,98 @@
+package io.argosy.cli.cluster;
+
+import io.argosy.console.Trouble;
+import io.argosy.console.TroubleKind;
+import io.argosy.console.Words;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.GaugeValue;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.DoubleStream;
+
+/** A replica that works, and is near a limit or slow. Metrics and limits are those of the alerts. */
+record Strain(SeenReplica each, DescribeReplicaResponse own) {
+
+    private static final double FULL_SHARE = 0.9;
+
+    /** One use of the working memory gets half of it at most. */
+    private static final double USE_FULL_SHARE = FULL_SHARE / 2;
+
+    private static final double DISK_FREE_SHARE_MIN = 0.15;
+    private static final double LAG_SECONDS_MAX = 10;
+    private static final double OVERDUE_SECONDS_MAX = 60;
+
+    private static final String HELD = "argosy_working_memory_bytes";
+
+    List<Trouble> troubles(List<SeenReplica> seen) {
+        List<Trouble> troubles = new ArrayList<>();
+        if (own.getDiskState().equals("SLOW")) {
+            troubles.add(each.trouble(TroubleKind.DISK_SLOW, " has a disk that hangs: look at its machine"));
+        }
+        if (!own.getDiskState().equals("FULL") && own.getDiskFreeBytes() < DISK_FREE_SHARE_MIN * own.getDiskBytes()) {
+            long percent = 100 * own.getDiskFreeBytes() / own.getDiskBytes();
+            troubles.add(each.trouble(
+                            TroubleKind.DISK_NEARLY_FULL,
+                            " has " + percent + " % of its disk left: free space there, or set a smaller raft.maxBytes")
+                    .with("percent", (double) percent));
+        }
+        if (isFull("argosy_client_connections")) {
+            troubles.add(each.trouble(
+                    TroubleKind.CONNECTIONS_FULL,
+                    " soon refuses connections: look for clients that connect again and again, or raise the limit of"
+                            + " open files"));
+        }
+        if (isFull("argosy_client_request_bytes") || isFull("argosy_client_answer_bytes")) {
+            troubles.add(each.trouble(
+                    TroubleKind.CLIENT_MEMORY_FULL,
+                    " has no memory left for requests or answers, and calls wait: look for clients that read slowly or"
+                            + " send more than the disks take, or give it more heap"));
+        }
+        double heldMax = values(own, HELD + "_max").sum();
+        if (isFull(HELD) || values(own, HELD).anyMatch(bytes -> bytes > USE_FULL_SHARE * heldMax)) {
+            troubles.add(each.trouble(
+                    TroubleKind.HELD_MEMORY_FULL,
+                    " has no memory left for what consumers hold, and they get fewer messages: start more consumers,"
+                            + " or give it more heap"));
+        }
+        double lag = lagSeconds(seen);
+        if (lag > LAG_SECONDS_MAX && each.silence(seen).isEmpty()) {
+            troubles.add(each.trouble(
+                            TroubleKind.REPLICA_LAGS,
+                            " lacks what its leader wrote in the last " + Words.span(lag)
+                                    + ": look at its disk and its network, and restart no other one meanwhile")
+                    .with("seconds", lag));
+        }
+        double overdue = values(own, "argosy_waiting_overdue_seconds").sum();
+        if (overdue > OVERDUE_SECONDS_MAX) {
+            troubles.add(new Trouble(
+                            TroubleKind.DELAYED_LATE,
+                            each.group().name(),
+                            "delayed messages of group " + each.group().name() + " are " + Words.span(overdue)
+                                    + " late: it cannot store them, or too many are due at once")
+                    .with("seconds", overdue));
+        }
+        return troubles;
+    }
+
+    /** As its leader measures it. */
+    private double lagSeconds(List<SeenReplica> seen) {
+        String id = Integer.toString(each.replica().replicaId());
+        return SeenReplica.leaderOf(each.group(), seen).stream()
+                .flatMap(leader -> leader.getGaugesList().stream())
+                .filter(gauge -> gauge.getName().equals("argosy_raft_follower_lag_seconds")
+                        && gauge.getLabel().equals(id))
+                .mapToDouble(GaugeValue::getValue)
+                .sum();
+    }
+
+    private boolean isFull(String gauge) {
+        return values(own, gauge).sum()
+                > FULL_SHARE * values(own, gauge + "_max").sum();
+    }
+
+    private static DoubleStream values(DescribeReplicaResponse own, String name) {
+        return own.getGaugesList().stream()
+                .filter(gauge -> gauge.getName().equals(name))
+                .mapToDouble(GaugeValue::getValue);
+    }
+}

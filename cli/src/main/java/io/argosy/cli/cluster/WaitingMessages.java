@@ -1,0 +1,110 @@
+package io.argosy.cli.cluster;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.cli.basics.CommandFailure;
+import io.argosy.cli.connection.AdminClient;
+import io.argosy.cli.connection.AtOnce;
+import io.argosy.cli.dlq.LetterCounts;
+import io.argosy.cli.groups.ListGroupsCommand;
+import io.argosy.cli.output.Output;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.console.GroupFacts;
+import io.argosy.console.GroupSum;
+import io.argosy.console.GroupTroubles;
+import io.argosy.console.LetterSum;
+import io.argosy.console.Trouble;
+import io.argosy.console.TroubleKind;
+import io.argosy.console.Words;
+import io.argosy.proto.v1.ListTransactionsRequest;
+import io.argosy.proto.v1.TransactionInfo;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** Asks leaders what waits in their broker groups: parked transactions, unread messages and dead letters. For one look. */
+final class WaitingMessages {
+
+    /** Of each broker group: each one is read from the disk. */
+    private static final int PARKED_MAX = 100;
+
+    private final AdminClient admin;
+    private final List<Group> led;
+    private final List<Trouble> troubles = new ArrayList<>();
+
+    private WaitingMessages(AdminClient admin, List<Group> led) {
+        this.admin = admin;
+        this.led = led;
+    }
+
+    /** A broker group whose leader has not answered is left out: that is a trouble already, and asking would take long. */
+    static List<Trouble> troubles(AdminClient admin, List<SeenReplica> seen, boolean withGroups) {
+        WaitingMessages look = new WaitingMessages(
+                admin,
+                seen.stream()
+                        .filter(each ->
+                                each.problem().isEmpty() && each.role(seen).equals("LEADER"))
+                        .map(SeenReplica::group)
+                        .distinct()
+                        .toList());
+        look.transactions();
+        if (withGroups) {
+            look.groups();
+        }
+        return look.troubles;
+    }
+
+    private void transactions() {
+        ListTransactionsRequest request = ListTransactionsRequest.newBuilder()
+                .setParked(true)
+                .setLimit(PARKED_MAX)
+                .build();
+        List<TransactionInfo> parked = ask(
+                "transactions",
+                where ->
+                        admin.ask(where, stub -> stub.listTransactions(request)).getTransactionsList());
+        if (parked.isEmpty()) {
+            return;
+        }
+        boolean more = parked.size() >= PARKED_MAX;
+        double seconds =
+                parked.stream().mapToLong(TransactionInfo::getAgeMillis).max().orElseThrow() / 1e3;
+        troubles.add(new Trouble(
+                TroubleKind.PARKED,
+                "",
+                (more ? "At least " : "") + Words.count(parked.size(), "transaction")
+                        + (parked.size() == 1 ? " waits for a decision, for " : " wait for a decision, the oldest for ")
+                        + Words.span(seconds) + ".",
+                "Commit or roll back each, as the application's data says: argosy txn list --parked",
+                Output.object()
+                        .put("transactions", parked.size())
+                        .put("more", more)
+                        .put("seconds", seconds)));
+    }
+
+    private void groups() {
+        List<? extends JsonNode> rows = ask("consumer groups", where -> ListGroupsCommand.rows(admin, where));
+        List<GroupFacts> facts = new ArrayList<>();
+        GroupSum.consuming(rows).forEach((name, its) -> facts.add(GroupFacts.of(name, GroupSum.of(its))));
+        List<LetterSum> letters = LetterSum.of(ask("dead letters", where -> LetterCounts.rows(admin, where)));
+        troubles.addAll(GroupTroubles.of(facts, letters));
+    }
+
+    /** What all broker groups answer; that one does not is a trouble. */
+    private <T> List<T> ask(String what, Function<Group, List<T>> question) {
+        List<T> all = new ArrayList<>();
+        List<Supplier<List<T>>> answers = AtOnce.ask(led, question);
+        for (int i = 0; i < led.size(); i++) {
+            try {
+                all.addAll(answers.get(i).get());
+            } catch (CommandFailure e) {
+                String name = led.get(i).name();
+                troubles.add(new Trouble(
+                        TroubleKind.NOT_KNOWN,
+                        name,
+                        "the " + what + " of group " + name + " are not known: " + e.getMessage()));
+            }
+        }
+        return all;
+    }
+}

@@ -1,0 +1,46 @@
+package io.argosy.cli.groups;
+
+import io.argosy.cli.basics.Confirmation;
+import io.argosy.cli.connection.AdminClient;
+import io.argosy.cli.connection.OnBrokerGroup;
+import io.argosy.cli.output.Output;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.ForgetTopicRequest;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code argosy group forget}. */
+@Command(
+        name = "forget",
+        description = {
+            "Lets a consumer group forget a topic that it no longer reads: its messages stop counting as lag.",
+            "Refused while a consumer of the group reads the topic. One that does so afterwards begins as in a new topic."
+        })
+final class ForgetTopicCommand extends OnBrokerGroup {
+
+    @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the consumer group")
+    private String name = "";
+
+    @Parameters(index = "1", paramLabel = "TOPIC", description = "Name of the topic")
+    private String topic = "";
+
+    @Mixin
+    private final Confirmation confirmation = new Confirmation();
+
+    @Override
+    protected void checkWords() {
+        confirmation.require(() -> "this forgets what group " + name + " has consumed of topic " + topic);
+    }
+
+    @Override
+    protected void run(AdminClient admin, Group where) {
+        ForgetTopicRequest request =
+                ForgetTopicRequest.newBuilder().setGroup(name).setTopic(topic).build();
+        admin.ask(where, stub -> stub.forgetTopic(request));
+        common.tell(
+                "TopicForgotten",
+                Output.object().put("name", name).put("topic", topic).put("brokerGroup", where.name()),
+                "consumer group " + name + " has forgotten topic " + topic);
+    }
+}

@@ -1,0 +1,322 @@
+package io.argosy.console;
+
+import static io.argosy.console.Words.count;
+import static io.argosy.console.Words.last;
+import static io.argosy.console.Words.number;
+import static io.argosy.console.Words.pace;
+import static io.argosy.console.Words.rate;
+import static io.argosy.console.Words.span;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.console.GroupFacts.Left;
+import io.argosy.console.GroupSum.Pause;
+import io.argosy.console.GroupSum.Unread;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+
+/**
+ * The troubles of consumer groups and of their dead letters. Each rule speaks of what was measured, and of nothing else: one look tells that a
+ * group is late, two looks whether it catches up, and its description which message or filter is the cause.
+ */
+public final class GroupTroubles {
+
+    private static final int FAILING_MAX = 3;
+
+    private final GroupFacts facts;
+    private final GroupSum seen;
+
+    private GroupTroubles(GroupFacts facts) {
+        this.facts = facts;
+        this.seen = facts.seen();
+    }
+
+    /** Of all these; those with the most messages first. */
+    public static List<Trouble> of(List<GroupFacts> groups, List<LetterSum> letters) {
+        return Stream.concat(
+                        groups.stream()
+                                .sorted(Comparator.comparingLong(GroupFacts::lag)
+                                        .reversed())
+                                .flatMap(facts -> new GroupTroubles(facts).all().stream()),
+                        letters.stream()
+                                .filter(each -> each.known() > 0)
+                                .sorted(Comparator.comparingLong(LetterSum::known)
+                                        .reversed())
+                                .map(GroupTroubles::letters))
+                .toList();
+    }
+
+    /**
+     * What holds up one group, the worst first, or that nothing does; then its other troubles.
+     *
+     * @param letters also of other groups
+     * @param ofCluster all that replicas tell of; those count whose figure {@code group} names this one
+     */
+    public static List<Trouble> explain(GroupFacts facts, List<LetterSum> letters, List<Trouble> ofCluster) {
+        GroupTroubles rules = new GroupTroubles(facts);
+        List<Trouble> all = rules.all();
+        if (all.isEmpty()) {
+            all.add(rules.trouble(TroubleKind.KEEPS, "Nothing holds it up: it keeps up.", "", figures()));
+        }
+        ofCluster.stream()
+                .filter(trouble -> trouble.figures().path("group").asText().equals(facts.name()))
+                .forEach(all::add);
+        all.addAll(of(
+                List.of(),
+                letters.stream()
+                        .filter(each -> each.group().equals(facts.name()))
+                        .toList()));
+        return all;
+    }
+
+    private List<Trouble> all() {
+        List<Trouble> troubles = new ArrayList<>();
+        ofState().ifPresent(troubles::add);
+        seen.refusedFilters().forEach(filter -> troubles.add(refused(filter)));
+        described("failures").limit(FAILING_MAX).forEach(counted -> troubles.add(failure(counted)));
+        described("failing").limit(FAILING_MAX).forEach(message -> troubles.add(failing(message)));
+        described("absentFilters").forEach(filter -> troubles.add(absent(filter)));
+        seen.leftTopics().forEach((topic, unread) -> troubles.add(leftTopic(topic, unread)));
+        // A pause explains the rest.
+        troubles.sort(Comparator.comparing((Trouble trouble) -> trouble.kind() != TroubleKind.PAUSED)
+                .thenComparing(Trouble::kind));
+        return troubles;
+    }
+
+    private Stream<JsonNode> described(String list) {
+        return StreamSupport.stream(facts.described().path(list).spliterator(), false);
+    }
+
+    private Optional<Trouble> ofState() {
+        return switch (facts.state()) {
+            case UNKNOWN, KEEPS, REFUSED_FILTER, LEFT_TOPIC -> Optional.empty();
+            case PAUSED -> seen.pause().map(this::paused);
+            case NO_CONSUMER -> Optional.of(noConsumer());
+            case GROWS -> Optional.of(grows());
+            case STANDS -> Optional.of(stands());
+            case SHRINKS -> Optional.of(shrinks());
+            case LATE -> Optional.of(late());
+        };
+    }
+
+    private Trouble trouble(TroubleKind kind, String what, String next, ObjectNode figures) {
+        return new Trouble(kind, facts.name(), what, next, figures);
+    }
+
+    /** Its sentence begins with how late the group is. */
+    private Trouble behind(TroubleKind kind, String what, String next, ObjectNode figures) {
+        Unread wanted = seen.wanted();
+        return trouble(
+                kind,
+                count(wanted.lag(), "message")
+                        + (wanted.lag() == 1 ? " is unread, for " : " are unread, the oldest for ")
+                        + span(wanted.seconds()) + "." + (what.isEmpty() ? "" : " " + what),
+                next,
+                figures.put("lag", wanted.lag()).put("lagSeconds", wanted.seconds()));
+    }
+
+    private Trouble paused(Pause pause) {
+        return trouble(
+                TroubleKind.PAUSED,
+                "Somebody paused it until " + pause.until()
+                        + (pause.reason().isEmpty() ? "." : ": " + pause.reason() + "."),
+                "argosy group resume " + last(facts.name()) + " ends the pause.",
+                figures().put("until", pause.until()).put("reason", pause.reason()));
+    }
+
+    private Trouble noConsumer() {
+        ObjectNode figures = figures();
+        String left = "";
+        if (!facts.left().isEmpty()) {
+            Left last = facts.left().get(0);
+            figures.put("client", last.clientId()).put("at", last.at().toString());
+            left = " The last one, " + last.clientId() + ", left at " + time(last) + ".";
+        }
+        return behind(
+                TroubleKind.NO_CONSUMER,
+                "No consumer is connected." + left,
+                "Start one. If the group is not needed any more, delete it: argosy group delete " + last(facts.name()),
+                figures);
+    }
+
+    private ObjectNode rates() {
+        return figures()
+                .put("taking", facts.taking().orElse(0))
+                .put("arriving", facts.arriving().orElse(0));
+    }
+
+    private Trouble grows() {
+        // Those that said goodbye were replaced, mostly: by a new version of the application.
+        List<Left> lost = facts.left().stream().filter(Left::silent).toList();
+        ObjectNode figures = rates().put("clients", seen.clients()).put("left", lost.size());
+        String rates = count(seen.clients(), "consumer") + (seen.clients() == 1 ? " takes " : " take ")
+                + pace(facts.taking().orElse(0)) + ", and "
+                + rate(facts.arriving().orElse(0)) + " arrive a second.";
+        if (lost.isEmpty()) {
+            return behind(
+                    TroubleKind.GROWS,
+                    "More messages arrive than it reads: " + rates,
+                    "Start more consumers, or make them faster.",
+                    figures);
+        }
+        Left last = lost.get(0);
+        return behind(
+                TroubleKind.FEWER,
+                count(lost.size(), "consumer") + " fell silent within the last hour, the last one at " + time(last)
+                        + ". " + rates,
+                "Look why " + lost.stream().limit(3).map(Left::clientId).collect(Collectors.joining(", "))
+                        + " ended, and start as many again.",
+                figures.put("at", last.at().toString()).put("client", last.clientId()));
+    }
+
+    private Trouble stands() {
+        long inFlight = seen.wanted().inFlight();
+        return behind(
+                TroubleKind.STANDS,
+                "Its consumers are connected, and acknowledge nothing. They have " + count(inFlight, "message")
+                        + " in work.",
+                inFlight > 0
+                        ? "Look into the logs of the application."
+                        : "Look whether their filters want anything of these topics.",
+                figures().put("inFlight", inFlight).put("clients", seen.clients()));
+    }
+
+    private Trouble shrinks() {
+        double eta = facts.etaSeconds().orElseThrow();
+        double arriving = facts.arriving().orElseThrow();
+        return behind(
+                TroubleKind.SHRINKS,
+                "It catches up in " + span(eta) + ": it takes "
+                        + pace(facts.taking().orElseThrow()) + ", and "
+                        + (arriving == 0 ? "none arrive." : rate(arriving) + " arrive a second."),
+                "If that is too late, start more consumers, or make them faster.",
+                rates().put("etaSeconds", eta));
+    }
+
+    private Trouble late() {
+        if (facts.taking().isEmpty()) {
+            return behind(
+                    TroubleKind.LATE,
+                    "",
+                    "argosy group explain " + last(facts.name()) + " measures how fast it reads.",
+                    figures().putNull("taking").put("seconds", 0));
+        }
+        double taking = facts.taking().getAsDouble();
+        long seconds = Math.round(facts.measuredSeconds());
+        ObjectNode figures = figures().put("taking", taking).put("seconds", seconds);
+        if (taking > 0) {
+            return behind(
+                    TroubleKind.STAYS,
+                    "It stays so late: it takes as many as arrive, " + pace(taking) + ".",
+                    "Start more consumers until it has caught up.",
+                    figures);
+        }
+        return behind(
+                TroubleKind.LATE,
+                "It has acknowledged nothing in the " + seconds + " s that were measured.",
+                "Its consumers may work on each message for long: argosy group explain --for 1m " + last(facts.name())
+                        + " tells more.",
+                figures);
+    }
+
+    private Trouble leftTopic(String topic, Unread unread) {
+        return trouble(
+                TroubleKind.LEFT_TOPIC,
+                "None of its consumers reads " + topic + " any more, where " + count(unread.lag(), "message")
+                        + (unread.lag() == 1 ? " waits." : " wait."),
+                "Start one that does, or let the group forget the topic: argosy group forget "
+                        + last(facts.name(), topic),
+                figures().put("topic", topic).put("messages", unread.lag()));
+    }
+
+    private Trouble refused(JsonNode filter) {
+        return trouble(
+                TroubleKind.REFUSED_FILTER,
+                "Client " + text(filter, "client") + " gets nothing of " + text(filter, "topic")
+                        + ", because its filter is refused: " + text(filter, "expression"),
+                text(filter, "reason"),
+                figures()
+                        .put("client", text(filter, "client"))
+                        .put("topic", text(filter, "topic"))
+                        .put("expression", text(filter, "expression")));
+    }
+
+    private Trouble failure(JsonNode counted) {
+        long messages = counted.path("messages").asLong();
+        boolean more = counted.path("more").asBoolean();
+        return trouble(
+                TroubleKind.FAILURE,
+                (more ? number(messages) + " or more messages" : count(messages, "message")) + " of "
+                        + text(counted, "topic") + " failed with " + text(counted, "failure"),
+                "Mend the cause: after its last attempt a message becomes a dead letter.",
+                figures()
+                        .put("topic", text(counted, "topic"))
+                        .put("failure", text(counted, "failure"))
+                        .put("messages", messages)
+                        .put("more", more));
+    }
+
+    private Trouble failing(JsonNode message) {
+        return trouble(
+                TroubleKind.FAILING,
+                "A message of " + text(message, "topic") + " failed "
+                        + message.path("attempts").asInt()
+                        + " times: queue " + message.path("queueId").asInt() + ", offset "
+                        + message.path("offset").asLong() + ".",
+                "Where messages come in order, those of its message group wait for it. argosy dlq move takes it out of the"
+                        + " way.",
+                figures()
+                        .put("topic", text(message, "topic"))
+                        .put("queueId", message.path("queueId").asInt())
+                        .put("offset", message.path("offset").asLong())
+                        .put("attempts", message.path("attempts").asInt())
+                        .put("until", text(message, "until")));
+    }
+
+    private Trouble absent(JsonNode filter) {
+        return trouble(
+                TroubleKind.ABSENT_FILTER,
+                number(filter.path("messages").asLong()) + " messages of " + text(filter, "topic")
+                        + " wait for a filter that no consumer has now: " + text(filter, "expression"),
+                "Start its consumer, or drop the filter: argosy group drop-filter",
+                figures()
+                        .put("topic", text(filter, "topic"))
+                        .put("expression", text(filter, "expression"))
+                        .put("messages", filter.path("messages").asLong()));
+    }
+
+    private static Trouble letters(LetterSum letters) {
+        long again = letters.failedAgain();
+        String wait = count(letters.known(), "dead letter") + (letters.known() == 1 ? " waits." : " wait.");
+        String reasons = "argosy dlq reasons " + last(letters.group()) + " says why.";
+        ObjectNode figures = figures().put("messages", letters.known());
+        if (again == 0) {
+            return new Trouble(TroubleKind.LETTERS, letters.group(), wait, reasons, figures);
+        }
+        return new Trouble(
+                TroubleKind.LETTERS_AGAIN,
+                letters.group(),
+                wait + (letters.moreFailedAgain() ? " At least " : " ") + number(again)
+                        + " had been sent back, and failed again.",
+                "Mend the cause first: " + reasons,
+                figures.put("failedAgain", again).put("moreFailedAgain", letters.moreFailedAgain()));
+    }
+
+    private static ObjectNode figures() {
+        return Asking.JSON.createObjectNode();
+    }
+
+    private static String time(Left left) {
+        return left.at().truncatedTo(ChronoUnit.SECONDS).toString();
+    }
+
+    private static String text(JsonNode node, String field) {
+        return node.path(field).asText();
+    }
+}

@@ -1,0 +1,50 @@
+package io.argosy.console;
+
+import java.util.Locale;
+
+/** Figures and names in the sentences of troubles. */
+public final class Words {
+
+    private Words() {}
+
+    /** Such as "1 message" and "5,000 messages". */
+    public static String count(long value, String thing) {
+        return number(value) + " " + thing + (value == 1 ? "" : "s");
+    }
+
+    static String number(long value) {
+        return String.format(Locale.ROOT, "%,d", value);
+    }
+
+    /** Roughly: things are late by seconds or by a year. */
+    public static String span(double seconds) {
+        if (seconds >= 7_200) {
+            return count(Math.round(seconds / 3_600), "hour");
+        }
+        return seconds >= 120 ? count(Math.round(seconds / 60), "minute") : count(Math.round(seconds), "second");
+    }
+
+    /** Such as "30 messages a second" and "one message every 20 seconds". */
+    static String pace(double perSecond) {
+        return perSecond > 0 && perSecond <= 0.5
+                ? "one message every " + span(1 / perSecond)
+                : rate(perSecond) + " messages a second";
+    }
+
+    static String rate(double perSecond) {
+        return perSecond > 0 && perSecond < 10
+                ? String.format(Locale.ROOT, "%.1f", perSecond)
+                : number(Math.round(perSecond));
+    }
+
+    /** The names as a shell takes them at the end of a command: '|' and a leading '-' are legal in names. */
+    static String last(String... names) {
+        StringBuilder words = new StringBuilder();
+        boolean dash = false;
+        for (String name : names) {
+            dash |= name.startsWith("-");
+            words.append(' ').append(name.indexOf('|') < 0 ? name : '"' + name + '"');
+        }
+        return dash ? "--" + words : words.substring(1);
+    }
+}

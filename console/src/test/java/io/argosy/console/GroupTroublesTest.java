@@ -1,0 +1,200 @@
+package io.argosy.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.console.GroupFacts.Left;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalDouble;
+import org.junit.jupiter.api.Test;
+
+class GroupTroublesTest {
+
+    private final ObjectNode row = row().put("lag", 5000).put("lagSeconds", 90).put("clients", 2);
+    private final List<JsonNode> rows = new ArrayList<>(List.of(row));
+    private final ObjectNode described = Asking.JSON.createObjectNode();
+    private final List<Left> left = new ArrayList<>();
+    private String name = "g";
+
+    private static ObjectNode row() {
+        return Asking.JSON.createObjectNode().put("done", 0);
+    }
+
+    private static void topic(ObjectNode row, String topic, long lag, double seconds, boolean subscribed) {
+        row.withArray("byTopic")
+                .addObject()
+                .put("topic", topic)
+                .put("lag", lag)
+                .put("lagSeconds", seconds)
+                .put("subscribed", subscribed);
+    }
+
+    private GroupFacts oneLook() {
+        return GroupFacts.of(name, GroupSum.of(rows)).with(left, described);
+    }
+
+    private GroupFacts measured(double taking, double arriving) {
+        return oneLook().measured(OptionalDouble.of(taking), OptionalDouble.of(arriving), 60);
+    }
+
+    private static List<Trouble> explain(GroupFacts facts) {
+        return GroupTroubles.explain(facts, List.of(), List.of());
+    }
+
+    private static List<String> codes(GroupFacts facts) {
+        return explain(facts).stream().map(trouble -> trouble.kind().name()).toList();
+    }
+
+    @Test
+    void aGroupThatKeepsUpIsHeldUpByNothing() {
+        row.put("lag", 20).put("lagSeconds", 2);
+
+        assertThat(codes(measured(100, 100))).containsExactly("KEEPS");
+        assertThat(GroupTroubles.of(List.of(measured(100, 100)), List.of())).isEmpty();
+    }
+
+    @Test
+    void aPauseSaysWhenItEndsAndWhy() {
+        row.put("pausedUntil", "2030-01-01T00:00:00Z").put("pauseReason", "bad release");
+
+        assertThat(codes(measured(0, 0))).containsExactly("PAUSED");
+        assertThat(explain(oneLook()).get(0).line())
+                .contains("2030-01-01T00:00:00Z", "bad release", "argosy group resume g");
+    }
+
+    @Test
+    void commandsActOnTheGroupWhateverItsName() {
+        row.put("clients", 0);
+        for (String each : List.of("orders|eu", "-reads")) {
+            name = each;
+            String shown = each.equals("-reads") ? " -- -reads" : " \"orders|eu\"";
+
+            assertThat(explain(oneLook()).get(0).next()).contains(shown);
+            row.put("pausedUntil", "2030-01-01T00:00:00Z");
+            assertThat(explain(oneLook()).get(0).next()).contains(shown);
+            row.remove("pausedUntil");
+        }
+        assertThat(Words.last("a|b", "-t")).isEqualTo("-- \"a|b\" -t");
+    }
+
+    @Test
+    void messagesWithoutAConsumerNameTheLastOneThatLeft() {
+        row.put("clients", 0);
+        left.add(new Left("worker-7", Instant.EPOCH, false));
+
+        assertThat(explain(oneLook()))
+                .singleElement()
+                .satisfies(trouble -> assertThat(trouble.what()).contains("5,000", "worker-7", "1970-01-01T00:00:00Z"));
+    }
+
+    @Test
+    void fewerConsumersThanBeforeAreTheReasonIfSomeLeft() {
+        left.add(new Left("replaced", Instant.EPOCH, false));
+        assertThat(codes(measured(675, 1658))).containsExactly("GROWS");
+
+        left.add(new Left("a", Instant.EPOCH, true));
+        left.add(new Left("b", Instant.EPOCH, true));
+
+        assertThat(codes(measured(675, 1658))).containsExactly("FEWER");
+        assertThat(explain(measured(675, 1658)).get(0).what())
+                .contains("2 consumers fell silent", "take 675 messages a second", "1,658 arrive");
+    }
+
+    @Test
+    void aGroupThatAcknowledgesNothingStands() {
+        assertThat(codes(measured(0, 3))).containsExactly("STANDS");
+    }
+
+    @Test
+    void aShortLookDoesNotTellSlowWorkFromNone() {
+        assertThat(codes(oneLook().measured(OptionalDouble.of(0), OptionalDouble.of(0), 3)))
+                .containsExactly("LATE");
+    }
+
+    @Test
+    void whatIsNotMeasuredIsNotCalledNothing() {
+        assertThat(explain(oneLook()))
+                .extracting(Trouble::what)
+                .containsExactly("5,000 messages are unread, the oldest for 90 seconds.");
+    }
+
+    @Test
+    void equalRatesAreNotAFall() {
+        assertThat(codes(measured(100, 101))).containsExactly("STAYS");
+        assertThat(codes(measured(30, 3))).containsExactly("SHRINKS");
+    }
+
+    @Test
+    void aMessageInWorkIsNoDelayForSomeMinutes() {
+        row.put("lag", 1).put("inFlight", 1).put("lagSeconds", 299);
+        assertThat(codes(measured(0, 0))).containsExactly("KEEPS");
+
+        row.put("lagSeconds", 900);
+        assertThat(codes(measured(0, 0))).containsExactly("LATE");
+
+        row.put("clients", 0);
+        assertThat(codes(measured(0, 0))).as("its consumer was killed").containsExactly("NO_CONSUMER");
+    }
+
+    @Test
+    void aSlowConsumerThatHasTakenAllMessagesAheadIsLate() {
+        row.put("lag", 109).put("inFlight", 109).put("lagSeconds", 1843.5).put("clients", 1);
+
+        assertThat(explain(measured(0.05, 0))).singleElement().satisfies(trouble -> {
+            assertThat(trouble.kind().level()).isEqualTo(TroubleKind.Level.LATE);
+            assertThat(trouble.what())
+                    .isEqualTo("109 messages are unread, the oldest for 31 minutes. It catches up in 36 minutes: it"
+                            + " takes one message every 20 seconds, and none arrive.");
+        });
+    }
+
+    @Test
+    void aTopicThatNoConsumerReadsIsNamedAndMakesTheGroupNoLater() {
+        topic(row, "orders", 3, 1, true);
+        topic(row, "parcels", 4997, 90, false);
+        topic(row, "done-with", 0, 0, false);
+
+        assertThat(codes(measured(0, 0))).containsExactly("LEFT_TOPIC");
+        assertThat(explain(oneLook()).get(0).line()).contains("4,997", "argosy group forget g parcels");
+
+        row.put("clients", 0);
+        assertThat(codes(oneLook())).containsExactly("NO_CONSUMER");
+    }
+
+    @Test
+    void aTopicThatIsReadInAnotherBrokerGroupWasNotLeft() {
+        topic(row, "orders", 0, 0, true);
+        ObjectNode other = row().put("clients", 0);
+        topic(other, "orders", 70, 90, false);
+        rows.add(other);
+
+        assertThat(codes(oneLook())).containsExactly("LATE");
+    }
+
+    @Test
+    void failuresAreCountedByWhatConsumersSaid() {
+        described
+                .putArray("failures")
+                .addObject()
+                .put("topic", "parcels")
+                .put("failure", "NoWeight: order-#")
+                .put("messages", 58);
+
+        assertThat(explain(oneLook()))
+                .extracting(Trouble::what)
+                .contains("58 messages of parcels failed with NoWeight: order-#");
+    }
+
+    @Test
+    void failingMessagesAndFiltersAreNamed() {
+        row.put("lag", 20).put("lagSeconds", 2);
+        row.putArray("refusedFilters").addObject().put("client", "c1").put("expression", "price >");
+        described.putArray("failing").addObject().put("topic", "orders").put("attempts", 6);
+        described.putArray("absentFilters").addObject().put("topic", "orders").put("messages", 12);
+
+        assertThat(codes(measured(0, 0))).containsExactly("REFUSED_FILTER", "FAILING", "ABSENT_FILTER");
+    }
+}
