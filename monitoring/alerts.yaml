@@ -6,6 +6,8 @@
 #
 # Groups "%REDRIVE%..." remember which dead letters went back, and consume nothing.
 #
+# Each alert stands for a trouble that "argosy cluster status" and the console name as well, with what to do.
+#
 # critical: clients are cut off, or messages are being lost. warning: it will come to that, or protection is missing.
 # info: to know.
 groups:
