@@ -131,7 +131,7 @@ class ConsoleTest {
 
     @Test
     void belowAPathNothingLeadsOutOfIt() throws Exception {
-        Pattern named = Pattern.compile("(?:href=\"|src=\"|from '|import '|fetch\\(')([^\"']+)");
+        Pattern named = Pattern.compile("(?:href=\"|src=\"|} from '|import '|fetch\\(')([^\"']+)");
         Set<URI> seen = new HashSet<>();
         Deque<URI> next = new ArrayDeque<>(List.of(URI.create("/tools/argosy/")));
         while (!next.isEmpty()) {
