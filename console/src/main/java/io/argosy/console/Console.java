@@ -16,7 +16,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
@@ -31,11 +33,17 @@ public final class Console implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Console.class);
 
-    /** A page that asks the cluster waits for it. */
-    private static final int THREADS = 32;
+    /** Also of those who have not logged in. Each may have a thread, so that a slow one keeps no other one waiting. */
+    private static final int CONNECTIONS_MAX = 200;
 
-    /** A browser that stops in the middle of its request must not keep a thread. */
-    private static final String REQUEST_SECONDS = "30";
+    /** For a connection that asks nothing, or does not come to the end of its request. */
+    private static final int SILENT_SECONDS_MAX = 10;
+
+    /** The JDK reads them when the first server of the process starts. */
+    private static final Map<String, Integer> LIMITS = Map.of(
+            "jdk.httpserver.maxConnections", CONNECTIONS_MAX,
+            "sun.net.httpserver.idleInterval", SILENT_SECONDS_MAX,
+            "sun.net.httpserver.maxReqTime", SILENT_SECONDS_MAX);
 
     private static final int REQUEST_BYTES_MAX = 64 << 10;
     private static final Duration PAUSE = Duration.ofSeconds(5);
@@ -69,11 +77,12 @@ public final class Console implements AutoCloseable {
         this.door = door;
         this.entrance = entrance;
         AtomicInteger number = new AtomicInteger();
-        this.threads = Executors.newFixedThreadPool(THREADS, task -> {
-            Thread thread = new Thread(task, "console-" + number.incrementAndGet());
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.threads = new ThreadPoolExecutor(
+                0, CONNECTIONS_MAX, SILENT_SECONDS_MAX, TimeUnit.SECONDS, new SynchronousQueue<>(), task -> {
+                    Thread thread = new Thread(task, "console-" + number.incrementAndGet());
+                    thread.setDaemon(true);
+                    return thread;
+                });
     }
 
     /**
@@ -89,9 +98,7 @@ public final class Console implements AutoCloseable {
             InstantSource clock,
             RandomGenerator random)
             throws IOException {
-        if (System.getProperty("sun.net.httpserver.maxReqTime") == null) {
-            System.setProperty("sun.net.httpserver.maxReqTime", REQUEST_SECONDS);
-        }
+        LIMITS.forEach((name, value) -> System.getProperties().putIfAbsent(name, Integer.toString(value)));
         HttpServer http = HttpServer.create(listen, 0);
         Watcher watcher = new Watcher(new Asking(commands), clock, PAUSE);
         Door door = new Door(random);

@@ -85,8 +85,14 @@ final class Sessions {
 
     /** Without a path it is for the folder of the request, which is {@code api} wherever a proxy has the console. */
     private void setCookie(HttpExchange exchange, String value, long seconds) {
+        // Only the browser knows whether a proxy has TLS.
+        boolean tls =
+                String.valueOf(exchange.getRequestHeaders().getFirst("Origin")).startsWith("https://");
         exchange.getResponseHeaders()
-                .set("Set-Cookie", cookie + "=" + value + "; Max-Age=" + seconds + "; HttpOnly; SameSite=Strict");
+                .set(
+                        "Set-Cookie",
+                        cookie + "=" + value + "; Max-Age=" + seconds + "; HttpOnly; SameSite=Strict"
+                                + (tls ? "; Secure" : ""));
     }
 
     /** A browser may have several of that name, for different paths. */

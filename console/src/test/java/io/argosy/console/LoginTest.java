@@ -7,14 +7,17 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -84,9 +87,41 @@ class LoginTest {
         HttpResponse<String> in = post("/api/login", LOG_IN, "login", "");
         assertThat(in.statusCode()).as(in.body()).isEqualTo(200);
         String set = in.headers().firstValue("set-cookie").orElseThrow();
-        assertThat(set).contains("HttpOnly", "SameSite=Strict").doesNotContain("Path");
+        assertThat(set).contains("HttpOnly", "SameSite=Strict").doesNotContain("Path", "Secure");
         cookie = set.replaceFirst(";.*", "");
         key = json(in).path("key").asText();
+    }
+
+    @Test
+    void aCookieThatCameOverTlsIsNeverSentWithout() throws Exception {
+        HttpResponse<String> in = send(request("/api/login", "login", "").header("Origin", "https://tools.example").POST(BodyPublishers.ofString(LOG_IN)));
+
+        assertThat(in.headers().firstValue("set-cookie").orElseThrow()).endsWith("; Secure");
+    }
+
+    @Test
+    void strangersWhoNeverEndTheirRequestsKeepNoUserWaiting() throws Exception {
+        List<Socket> strangers = new ArrayList<>();
+        try {
+            for (int i = 0; i < 64; i++) {
+                Socket stranger = new Socket(
+                        InetAddress.getLoopbackAddress(), started.orElseThrow().port());
+                strangers.add(stranger);
+                stranger.getOutputStream().write("GET / HTTP/1.1\r\n".getBytes(StandardCharsets.US_ASCII));
+            }
+
+            logIn();
+
+            // The user was served while the first of them was still there, not after its end.
+            strangers.get(0).getOutputStream().write("Host: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            assertThat(strangers.get(0).getInputStream().readNBytes(12))
+                    .asString(StandardCharsets.US_ASCII)
+                    .isEqualTo("HTTP/1.1 200");
+        } finally {
+            for (Socket stranger : strangers) {
+                stranger.close();
+            }
+        }
     }
 
     @Test
