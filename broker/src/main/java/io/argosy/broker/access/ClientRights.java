@@ -130,12 +130,9 @@ public final class ClientRights implements Access, ClassicKeys {
     @Override
     public Identity identify(String accessKey, ByteString signed, String signature, boolean operator) {
         AccessTable now = table;
-        if (now.isOff() && !operator) {
-            return Identity.NONE;
-        }
         Identity identity = now.identify(accessKey, signed.toByteArray(), signature);
-        // In that mode no application stops.
-        return identity.isKnown() || operator || !now.isLogOnly() ? identity : Identity.NONE;
+        // Until access control is on, a wrong key stops no application.
+        return identity.isKnown() || operator || !(now.isOff() || now.isLogOnly()) ? identity : Identity.NONE;
     }
 
     @Override

@@ -85,6 +85,7 @@ class ClientRightsTest {
         ClientRights rights = inMode(AccessMode.ACCESS_MODE_OFF);
 
         assertThat(official(rights, SECRET).user()).isEqualTo("shop");
+        assertThat(classic(rights, SECRET, false).user()).isEqualTo("shop");
     }
 
     @ParameterizedTest

@@ -130,6 +130,9 @@ final class Sessions {
             consumer.text("groupName").ifPresent(group -> settings.put(group, consuming(group, consumer)));
         }
         checkRoom(told, settings);
+        if (!request.user.equals(user())) {
+            endSessions(); // They call in the name of the user that began them.
+        }
         ClientName now = new ClientName(request.user, told);
         whole.filter(known -> !known.equals(now))
                 .ifPresent(known -> connection.clients().renamed(known, connection));
@@ -260,13 +263,18 @@ final class Sessions {
 
     /** The connection has ended. */
     void close() {
+        endSessions();
+        connection.clients().left(whole, connection);
+    }
+
+    private void endSessions() {
         List<Session> open;
         synchronized (this) {
             open = List.copyOf(sessions.values());
             sessions.clear();
         }
+        open.forEach(Session::producesNoLonger);
         open.forEach(Session::end);
-        connection.clients().left(whole, connection);
     }
 
     /** As long as official clients have their streams. */

@@ -18,15 +18,21 @@ import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.wire.grpc.RawBytesMarshaller;
+import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.protocol.Statuses;
 import io.argosy.wire.session.TelemetryStreams.Offered;
 import io.grpc.BindableService;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -41,11 +47,16 @@ class HeartbeatsTest {
     private static final int HEARTBEAT = 34;
 
     private final Sessions sessions = new Sessions();
+
+    /** Users in whose name the leader was asked for members. */
+    private final List<String> watchers = new CopyOnWriteArrayList<>();
+
     private TestDoor door;
 
     @BeforeEach
     void start() throws Exception {
-        door = TestDoor.open(1, List.of(bytes(sessions), bytes(new Leader())));
+        door = TestDoor.open(
+                1, List.of(bytes(sessions), ServerInterceptors.intercept(bytes(new Leader()), new Watchers())));
     }
 
     @AfterEach
@@ -109,6 +120,30 @@ class HeartbeatsTest {
                     .addMembers("a")
                     .build());
             answer.onCompleted();
+        }
+    }
+
+    private final class Watchers implements ServerInterceptor {
+        @Override
+        public <Q, A> ServerCall.Listener<Q> interceptCall(
+                ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+            watchers.add(ClientHeaders.of(headers).certifiedUser());
+            return next.startCall(call, headers);
+        }
+    }
+
+    /** Its user was created while it ran. A member without a user is refused once access control is on, and then gets no queues. */
+    @Test
+    void aMemberJoinsAgainAsTheUserThatItsKeyNamesNow() throws Exception {
+        String said = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumer("own", "t", "a = 1") + "]}";
+        try (TestDoor.Client client = door.connect()) {
+            client.ask(HEARTBEAT, Map.of(), said);
+            assertThat(watchers).containsOnly("");
+
+            assertThat(client.ask(HEARTBEAT, Map.of("AccessKey", "shop"), said).code())
+                    .isEqualTo(Result.DONE);
+
+            assertThat(watchers).contains("shop");
         }
     }
 
