@@ -61,19 +61,23 @@ final class TestCluster extends Cluster {
         CommandLine line = ArgosyMain.commandLineFor(arguments);
         List<String> words = new ArrayList<>(List.of(arguments));
         CommandLine called = line;
+        int command = 0;
         for (String word : arguments) {
             CommandLine next = called.getSubcommands().get(word);
             if (next == null) {
                 break;
             }
             called = next;
+            command++;
         }
         if (called.getCommandSpec().findOption("--secret-file") != null) {
-            words.addAll(List.of(
-                    "--endpoints",
-                    endpoints(),
-                    "--secret-file",
-                    folder().resolve("cluster.secret").toString()));
+            words.addAll(
+                    command,
+                    List.of(
+                            "--endpoints",
+                            endpoints(),
+                            "--secret-file",
+                            folder().resolve("cluster.secret").toString()));
         }
         StringWriter output = new StringWriter();
         PrintWriter both = new PrintWriter(output, true);

@@ -94,7 +94,9 @@ class LoginTest {
 
     @Test
     void aCookieThatCameOverTlsIsNeverSentWithout() throws Exception {
-        HttpResponse<String> in = send(request("/api/login", "login", "").header("Origin", "https://tools.example").POST(BodyPublishers.ofString(LOG_IN)));
+        HttpResponse<String> in = send(request("/api/login", "login", "")
+                .header("Origin", "https://tools.example")
+                .POST(BodyPublishers.ofString(LOG_IN)));
 
         assertThat(in.headers().firstValue("set-cookie").orElseThrow()).endsWith("; Secure");
     }
