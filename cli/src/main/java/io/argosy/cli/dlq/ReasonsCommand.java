@@ -72,7 +72,7 @@ final class ReasonsCommand extends OnCluster implements Runnable {
             .both("REASON", "reason", letters -> letters.cause.reason, Look.PLAIN.at(2))
             .both("LETTERS", "letters", Letters::count)
             .both("FIRST", "first", letters -> letters.first, Look.PLAIN.leftOut(1))
-            .both("LAST", "last", letters -> letters.last)
+            .both("LAST", "last", letters -> letters.last, Look.PLAIN.leftOut(2))
             .column("FAILURE", Letters::failure, Look.SPARSE.broken())
             .said("failure", Letters::failure)
             .said("failureKind", letters -> letters.cause.failureKind);

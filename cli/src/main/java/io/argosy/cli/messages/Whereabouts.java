@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 record Whereabouts(ShownMessage message, Optional<List<Outcome>> outcomes) {
 
     static final Fields<Whereabouts> FIELDS = new Fields<Whereabouts>()
-            .column("ID", found -> found.message.id())
+            .column("ID", found -> found.message.id(), Look.HANDLE.at(3))
             .column("TOPIC", found -> found.message.topic())
             .column("STORED", found -> found.message.storedAt(), Look.PLAIN.leftOut(2))
             .column("WHAT BECAME OF IT", Whereabouts::brief, Look.PLAIN.broken())
