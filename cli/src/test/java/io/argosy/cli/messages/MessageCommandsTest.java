@@ -268,8 +268,9 @@ final class MessageCommandsTest {
                         "  packers: gave it up 2 times: it is a dead letter (java.lang.IllegalArgumentException: no weight:"
                                 + " [order-378])");
         assertThat(run("message", "list", "boxes", "-o", "json").out())
-                .as("what went back is as it was")
-                .doesNotContain("DLQ_");
+                .as("what went back is as it was, but for the count of its returns")
+                .contains("DLQ_RETURNS")
+                .doesNotContainPattern("DLQ_(?!RETURNS)");
     }
 
     private void awaitLetters(String group, int count) {
