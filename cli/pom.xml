@@ -87,8 +87,8 @@
         <configuration>
           <!-- Most of the time they wait. -->
           <forkCount>4</forkCount>
-          <!-- The one that waits longest, TwoGroupsTest, comes early by its name. -->
-          <runOrder>reversealphabetical</runOrder>
+          <!-- Those that wait longest come early by their packages. -->
+          <runOrder>alphabetical</runOrder>
           <systemPropertyVariables>
             <argosy.fork>0${surefire.forkNumber}</argosy.fork>
           </systemPropertyVariables>
