@@ -70,18 +70,21 @@ public final class ClusterSecret {
      * programs know only those, and may have locked the secrets of users with them.
      */
     private static List<SecretKeySpec> read(Path file) throws IOException {
-        byte[] saved = Files.readAllBytes(file);
+        String saved = Files.readString(file, StandardCharsets.ISO_8859_1);
         List<SecretKeySpec> asSaved = parse(file, saved);
-        byte[] plain = SavedText.plain(saved);
-        if (plain.length == saved.length || withoutSpaceAtEnd(plain).length < BYTES_MIN) {
+        // A second secret that a shell has appended to UTF-16 is not in that encoding.
+        byte[] first = saved.split(BETWEEN, -1)[0].getBytes(StandardCharsets.ISO_8859_1);
+        byte[] plain = SavedText.plain(first);
+        if (plain.length == first.length || withoutSpaceAtEnd(plain).length < BYTES_MIN) {
             return asSaved;
         }
-        return Stream.concat(Stream.of(asSaved.get(0)), parse(file, plain).stream())
+        String seen = new String(plain, StandardCharsets.ISO_8859_1) + saved.substring(first.length);
+        return Stream.concat(Stream.of(asSaved.get(0)), parse(file, seen).stream())
                 .toList();
     }
 
-    private static List<SecretKeySpec> parse(Path file, byte[] content) {
-        String[] secrets = new String(content, StandardCharsets.ISO_8859_1).split(BETWEEN, -1);
+    private static List<SecretKeySpec> parse(Path file, String content) {
+        String[] secrets = content.split(BETWEEN, -1);
         if (secrets.length > SECRETS_MAX) {
             throw new IllegalArgumentException(file + " has " + secrets.length + " cluster secrets, at most "
                     + SECRETS_MAX + " can be in use: the one of before, a line with ---, and the new one");

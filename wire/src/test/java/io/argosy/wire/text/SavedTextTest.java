@@ -14,9 +14,11 @@ import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -71,6 +73,19 @@ final class SavedTextTest {
         for (Path file : new Path[] {save(OLD, UTF_8, true), save("8 digits", Charset.forName("UTF-16LE"), true)}) {
             assertThat(ClusterSecret.load(file).derive("x").get(0)).isEqualTo(keyOf(Files.readAllBytes(file)));
         }
+    }
+
+    /** As the guide for another cluster secret does it. */
+    @ParameterizedTest
+    @CsvSource({"UTF-8,true", "UTF-16LE,true", "UTF-16LE,false", "UTF-16BE,true", "UTF-16BE,false"})
+    void aShellAppendsTheNextSecretWhateverTheEncodingOfTheFile(Charset charset, boolean marked) throws IOException {
+        Path file = save(OLD + "\n", charset, marked);
+        List<byte[]> before = ClusterSecret.load(file).derive("x");
+
+        Files.writeString(file, "\n---\n" + NEW + "\n", StandardOpenOption.APPEND);
+
+        assertThat(ClusterSecret.load(file).derive("x"))
+                .containsExactly(before.get(0), keyOf(OLD.getBytes(UTF_8)), keyOf(NEW.getBytes(UTF_8)));
     }
 
     @Test
