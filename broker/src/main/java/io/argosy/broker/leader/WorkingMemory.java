@@ -19,8 +19,11 @@ public final class WorkingMemory {
     public enum Use {
         /** Messages that were handed out and are not acknowledged. */
         HELD_MESSAGES("held_messages"),
-        /** Why consumers refused messages that are not handed out again yet. */
-        FAILURE_TEXTS("failure_texts"),
+        /**
+         * Why consumers refused messages that are not handed out again yet. They grow together with held messages: with half of all each,
+         * groups that fail would leave nothing for the other uses.
+         */
+        FAILURE_TEXTS("failure_texts", 8),
         /** Which messages are acknowledged that come after one that is not. */
         ACKNOWLEDGED_MESSAGES("acknowledged_messages"),
         /** Which messages of a backlog belong to which message group. */
@@ -33,9 +36,16 @@ public final class WorkingMemory {
         PRODUCER_QUESTIONS("producer_questions");
 
         private final String label;
+        private final int parts;
 
         Use(String label) {
+            this(label, 2);
+        }
+
+        /** @param parts it gets one of so many at most */
+        Use(String label, int parts) {
             this.label = label;
+            this.parts = parts;
         }
 
         /** Its name in metrics. */
@@ -51,7 +61,7 @@ public final class WorkingMemory {
     public WorkingMemory(long maxBytes) {
         this.maxBytes = maxBytes;
         for (Use use : Use.values()) {
-            accounts.put(use, new Account());
+            accounts.put(use, new Account(maxBytes / use.parts));
         }
     }
 
@@ -71,6 +81,11 @@ public final class WorkingMemory {
     public final class Account {
 
         private final AtomicLong bytes = new AtomicLong();
+        private final long ownMaxBytes;
+
+        private Account(long ownMaxBytes) {
+            this.ownMaxBytes = ownMaxBytes;
+        }
 
         /**
          * Takes them all, or none if that would be too many.
@@ -78,7 +93,7 @@ public final class WorkingMemory {
          * @return whether they are taken; then {@link #giveBack} them once
          */
         public boolean take(long wanted) {
-            if (!add(bytes, wanted, maxBytes / 2)) {
+            if (!add(bytes, wanted, ownMaxBytes)) {
                 return false;
             }
             if (!add(takenBytes, wanted, maxBytes)) {
@@ -112,7 +127,7 @@ public final class WorkingMemory {
 
         /** Nothing more fits. */
         public boolean isFull() {
-            return bytes.get() >= maxBytes / 2 || takenBytes.get() >= maxBytes;
+            return bytes.get() >= ownMaxBytes || takenBytes.get() >= maxBytes;
         }
 
         public long bytes() {

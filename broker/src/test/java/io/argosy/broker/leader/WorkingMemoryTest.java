@@ -17,6 +17,18 @@ class WorkingMemoryTest {
         assertThat(memory.of(Use.SUBSCRIPTIONS).take(1)).isTrue();
     }
 
+    /** Each message that fails is held, and has a text. */
+    @Test
+    void groupsThatFailLeaveRoomForOtherUses() {
+        while (!memory.of(Use.FAILURE_TEXTS).isFull()) {
+            memory.of(Use.FAILURE_TEXTS).takeAnyway(1);
+        }
+        assertThat(memory.of(Use.HELD_MESSAGES).take(500)).isTrue();
+
+        assertThat(memory.of(Use.ACKNOWLEDGED_MESSAGES).isFull()).isFalse();
+        assertThat(memory.of(Use.SUBSCRIPTIONS).take(300)).isTrue();
+    }
+
     @Test
     void allUsesTogetherGetNoMoreThanThereIs() {
         assertThat(memory.of(Use.HELD_MESSAGES).take(500)).isTrue();
