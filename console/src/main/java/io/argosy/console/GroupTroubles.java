@@ -78,7 +78,11 @@ public final class GroupTroubles {
     private List<Trouble> all() {
         List<Trouble> troubles = new ArrayList<>();
         ofState().ifPresent(troubles::add);
-        seen.refusedFilters().forEach(filter -> troubles.add(refused(filter)));
+        // Older brokers tell these in the description alone.
+        Stream.concat(seen.refusedFilters().stream(), described("refusedFilters"))
+                .map(this::refused)
+                .distinct()
+                .forEach(troubles::add);
         described("failures").limit(FAILING_MAX).forEach(counted -> troubles.add(failure(counted)));
         described("failing").limit(FAILING_MAX).forEach(message -> troubles.add(failing(message)));
         described("absentFilters").forEach(filter -> troubles.add(absent(filter)));

@@ -189,6 +189,16 @@ class GroupTroublesTest {
     }
 
     @Test
+    void aRefusedFilterIsNamedOnceAlsoWhereTheListOfAnOlderBrokerLacksIt() {
+        row.put("lag", 0).put("lagSeconds", 0);
+        described.putArray("refusedFilters").addObject().put("client", "c1").put("expression", "price >");
+        assertThat(codes(measured(0, 0))).containsExactly("REFUSED_FILTER");
+
+        row.set("refusedFilters", described.get("refusedFilters"));
+        assertThat(codes(measured(0, 0))).containsExactly("REFUSED_FILTER");
+    }
+
+    @Test
     void failingMessagesAndFiltersAreNamed() {
         row.put("lag", 20).put("lagSeconds", 2);
         row.putArray("refusedFilters").addObject().put("client", "c1").put("expression", "price >");
