@@ -128,6 +128,11 @@ final class Cells {
         return open;
     }
 
+    /** Without one that {@link #isOpen}, or has a {@link #problem}. */
+    List<byte[]> ended() {
+        return done;
+    }
+
     /** Why the row cannot be read; empty if it can. */
     Optional<String> problem() {
         return open ? Optional.of("the quote before its cell " + (done.size() + 1) + " is not closed") : problem;

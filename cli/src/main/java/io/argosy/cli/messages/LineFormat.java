@@ -199,10 +199,14 @@ interface LineFormat {
                 return false;
             }
             Cells all = new Cells(separator.get(), Cells.NO_REST).add(row);
-            if (all.problem().isPresent() || all.values().size() <= fields.size()) {
+            // One of the further cells may have a line break.
+            boolean hasMore = all.isOpen()
+                    ? all.ended().size() >= fields.size()
+                    : all.problem().isEmpty() && all.ended().size() > fields.size();
+            if (!hasMore) {
                 return false;
             }
-            byte[] last = all.values().get(fields.size() - 1);
+            byte[] last = all.ended().get(fields.size() - 1);
             boolean isJson = last.length > 0 && (last[0] == '{' || last[0] == '[');
             return !isJson && cells(row).size() == fields.size();
         }

@@ -106,6 +106,12 @@ final class TablesTest {
     }
 
     @Test
+    void aFurtherCellWithALineBreakIsNoted() throws IOException {
+        assertThat(read("%k,%v", 0, "1,a lamp,\"red\nnew, boxed\"\n2,{\"a\":\"x,\"}"))
+                .containsExactly("1|a lamp,\"red (several)", "new| boxed\"", "2|{\"a\":\"x,\"}");
+    }
+
+    @Test
     void titlesAreFoundAfterWhatStandsBeforeThem() throws IOException {
         String file = "sep=;\nGoods, December\n\n\"Price\nin EUR\"; WHAT ;id;\n9,90;a lamp;17;\n;;;\n5;a chair;\n";
 
