@@ -64,7 +64,8 @@ record Whereabouts(ShownMessage message, Optional<List<Outcome>> outcomes) {
                         .toList());
     }
 
-    private String brief() {
+    /** Brokers leave out the consumer groups that a user may not describe: those may have read it. */
+    String brief() {
         if (!message.isInQueue()) {
             return message.place();
         }
@@ -72,7 +73,7 @@ record Whereabouts(ShownMessage message, Optional<List<Outcome>> outcomes) {
             return "a dead letter";
         }
         return outcomes.map(known -> known.isEmpty()
-                        ? "not read yet"
+                        ? "not read by a group that you may see"
                         : known.stream().map(Outcome::brief).collect(Collectors.joining("; ")))
                 .orElse("not known");
     }

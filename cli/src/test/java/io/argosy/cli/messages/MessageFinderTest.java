@@ -2,6 +2,9 @@ package io.argosy.cli.messages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.proto.v1.FoundMessage;
+import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class MessageFinderTest {
@@ -15,5 +18,15 @@ class MessageFinderTest {
                 .containsExactly(ofRust, "01AABBCCDDEEFF00010B3CD0E20000ABCD");
         assertThat(MessageFinder.ids("01AABBCCDDEEFF00010B3CD0E20000ABCD")).hasSize(1);
         assertThat(MessageFinder.ids("order-7")).containsExactly("order-7");
+    }
+
+    /** For a user without the right to a group, a message that it has consumed has no outcomes either. */
+    @Test
+    void aMessageWithoutOutcomesIsNotCalledUnread() {
+        ShownMessage found = ShownMessage.of(
+                FoundMessage.newBuilder().setTopic("orders").setOffset(7).build(), "g1");
+
+        assertThat(new Whereabouts(found, Optional.of(List.of())).brief())
+                .isEqualTo("not read by a group that you may see");
     }
 }
