@@ -28,7 +28,7 @@ export const noTopics = a => none(a, 'There are no topics yet.', '还没有主�
 
 export const noReader = a => none(a, 'No consumer group reads it.', '没有消费组读取它。', 'No consumer group that you may see reads it.', '您可以查看的消费组都不读取它。');
 
-export const rate = value => (value === null || value === undefined ? '–' : value > 0 && value < 10 ? value.toFixed(1) : n(value));
+export const rate = value => (value === null || value === undefined ? '–' : value > 0 && value < 10 ? value.toFixed(value < 0.1 ? 2 : 1) : n(value));
 
 routes.waits = () => h('div.page', { 'aria-busy': 'true' }, h('header.head', {}, h('p.sentence.faint', {}, L('Asking the cluster …', '正在询问集群……'))),
   h('div.w12.blank', { 'aria-hidden': 'true' }, Array.from({ length: 8 }, () => h('i'))));
@@ -213,7 +213,7 @@ routes.groups = (thing, query) => (thing ? groupPage(thing, query) : page('group
     head({
       title: L('Consumer groups', '消费组'), says: ['argosy', 'group', 'list', '--sort', 'lag'],
       sentence: !a.all && !query.get('find') ? none(a, 'There are no consumer groups yet. The first consumer makes one.', '还没有消费组。第一个消费者会自动创建。', 'There are no consumer groups that you may see.', '没有您可以查看的消费组。')
-        : a.wrong ? say('{late} {groups} {need} you.', '有 {late} 个消费组需要处理。', { late: b(n(a.wrong)), groups: one(a.wrong, 'group', 'groups'), need: one(a.wrong, 'needs', 'need') }) : wellDone(a, L('All groups keep up.', '所有消费组都跟得上。')),
+        : a.wrong ? say('{late} {groups} {need} you.', '有 {late} 个消费组需要处理。', { late: b(n(a.wrong + a.late)), groups: one(a.wrong + a.late, 'group', 'groups'), need: one(a.wrong + a.late, 'needs', 'need') }) : wellDone(a, L('All groups keep up.', '所有消费组都跟得上。')),
     }),
     list.tools([['', L('Worst first', '问题优先')], ['lag', L('Unread', '未读')], ['name', L('Name', '名称')]]),
     h('div.w12', {}, table(groupColumns, a.items.map(groupRow), L('Consumer groups', '消费组'))), list.pager(),
@@ -401,7 +401,7 @@ routes.cluster = () => page('cluster', null, L('Cluster', '集群'), ['argosy', 
   const c = a.cluster, groups = c.groups || [], count = a.marks.cluster?.count;
   return [
     head({ title: L('Cluster', '集群'), says: ['argosy', 'cluster', 'status'], sentence: count ? say('{n} {t} wrong.', '有 {n} 处异常。', { n: b(n(count)), t: one(count, 'thing is', 'things are') }) : c.lacks ? L('You see names and leaders alone.', '您只能看到名称和主节点。') : L('All replicas work.', '所有副本正常。'), more: c.lacks }),
-    a.troubles.length > 0 && h('ol.reasons.w12', {}, a.troubles.map(t => reason(level(t), titleOf(t), breaks(told(t).join(' '))))),
+    a.troubles.length > 0 && h('ol.reasons.w12', {}, a.troubles.map(t => reason(level(t), titleOf(t), breaks(told(t).join(L(' ', '')))))),
     groups.map(g => part(null, 12,
       h('div.bar-head', {}, h('h2', {}, g.name), h('p.small', {}, g.leaderId ? L(`replica ${g.leaderId} leads, term ${g.term}`, `副本 ${g.leaderId} 为主节点，任期 ${g.term}`) : L('no leader', '没有主节点')),
         g.leaderId > 0 && g.replicas.length > 1 && !a.user && actButton(L('Hand over …', '移交……'), () => ({
