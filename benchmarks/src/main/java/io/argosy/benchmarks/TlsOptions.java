@@ -1,6 +1,5 @@
 package io.argosy.benchmarks;
 
-import io.argosy.wire.tls.PemFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -71,10 +70,13 @@ public final class TlsOptions {
         return authority == null && isInsecure() ? Optional.empty() : file(authority, "ARGOSY_TLS_CA");
     }
 
+    /** Files of a certificate. A type of its own, since drivers of other systems run without Argosy's other modules. */
+    public record Shown(Path certificateChain, Path key) {}
+
     /** To show. */
-    public Optional<PemFiles> certificate() {
+    public Optional<Shown> certificate() {
         return file(certificate, "ARGOSY_TLS_CERTIFICATE")
-                .flatMap(chain -> file(key, "ARGOSY_TLS_KEY").map(its -> new PemFiles(chain, its)));
+                .flatMap(chain -> file(key, "ARGOSY_TLS_KEY").map(its -> new Shown(chain, its)));
     }
 
     /** What is wrong with them. */

@@ -10,6 +10,7 @@ import io.argosy.client.internal.ClientSettings;
 import io.argosy.client.internal.HostPort;
 import io.argosy.wire.access.UserSecretFile;
 import io.argosy.wire.tls.PeerFiles;
+import io.argosy.wire.tls.PemFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -206,7 +207,11 @@ public final class CommonOptions extends OutputOptions {
 
     /** What an admin port sees that wants certificates of an authority; empty unless all of it was given. */
     public Optional<PeerFiles> peerFiles() {
-        return tls.certificate().flatMap(own -> tls.authority().map(authority -> new PeerFiles(own, authority)));
+        return certificate().flatMap(own -> tls.authority().map(authority -> new PeerFiles(own, authority)));
+    }
+
+    private Optional<PemFiles> certificate() {
+        return tls.certificate().map(files -> new PemFiles(files.certificateChain(), files.key()));
     }
 
     private void requireTls() {
@@ -229,7 +234,7 @@ public final class CommonOptions extends OutputOptions {
                 tls.isOn(),
                 tls.authority(),
                 tls.isInsecure(),
-                tls.certificate(),
+                certificate(),
                 attempt(),
                 InstantSource.system());
     }
