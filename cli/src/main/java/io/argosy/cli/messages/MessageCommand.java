@@ -245,7 +245,7 @@ public final class MessageCommand extends CommandGroup {
             String where = request.getTopic().isEmpty() ? "any topic that you may read" : request.getTopic();
             String which = where + (from.isEmpty() && to.isEmpty() ? "" : " from that time");
             if (!request.getKey().isEmpty()) {
-                return "no message of " + which + " has this key";
+                return "no message of " + which + " has this key; only the whole key finds a message";
             }
             if (!request.getSql().isEmpty()) {
                 return "no message of " + which + " meets the condition: it sees properties, not the body";

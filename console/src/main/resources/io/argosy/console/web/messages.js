@@ -88,7 +88,7 @@ function everywhere(a, query) {
         : a.older || query.get('to') ? say('Messages with the key {k}.', '键为 {k} 的消息。', { k })
           : [say('{n} {m} in {t} {topics} {have} the key {k}.', '{t} 个主题中有 {n} 条消息的键为 {k}。', { n: b(n(list.length)), m: one(list.length, 'message', 'messages'), t: n(topics), topics: one(topics, 'topic', 'topics'), have: one(list.length, 'has', 'have'), k }),
             dead > 0 && say(' {n} {are}.', '其中 {n} 条是死信。', { n: b(n(dead)), are: one(dead, 'is a dead letter', 'are dead letters') })],
-      more: a.whole ? L(`All topics ${where} were searched.`, `已查找${where}所有主题。`) : notAll(),
+      more: a.whole ? L(`All topics ${where} were searched for the whole key.`, `已按完整的键查找${where}所有主题。`) : notAll(),
     }),
     tools(query, ''),
     list.length > 0 && h('div.w12', {}, table([{ en: 'Key', zh: '键', wide: true }, { en: 'Topic', zh: '主题', wide: true }, { en: 'Stored', zh: '写入时间', num: true }, { en: 'Tag', zh: '标签', less: true }, { en: 'What became of it', zh: '后来怎样', long: true }],
