@@ -37,7 +37,7 @@ case ${1:-} in
         ;;
       *" --driver rocketmq "*)
         path="$(bench_path):$BENCH_WORK/rocketmq/classes:$BENCH_WORK/rocketmq/lib/*"
-        own=(-O "brokerPorts=$((base + 10)),$((base + 20)),$((base + 30))")
+        own=(-O "brokerPorts=$((base + 10)),$((base + 20)),$((base + 30))" -O topics=control)
         client_flags="$client_flags -Drocketmq.serialize.type=ROCKETMQ -Drocketmq.client.logRoot=$work/client-logs -Drocketmq.client.logLevel=ERROR"
         ;;
     esac

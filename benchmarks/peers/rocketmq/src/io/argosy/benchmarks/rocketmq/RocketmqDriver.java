@@ -88,18 +88,37 @@ public final class RocketmqDriver implements Driver {
         }
     }
 
-    @Override
-    public void createTopic(String topic, int queues) throws Exception {
+    /** With {@code -O topics=control}, for a system that lets no tool change topics without a key. */
+    private boolean isDoneByControl(String... arguments) throws Exception {
+        if (!setup.option("topics", "").equals("control")) {
+            return false;
+        }
+        List<String> command = new ArrayList<>(List.of(setup.control().orElseThrow().toString()));
+        command.addAll(List.of(arguments));
+        if (new ProcessBuilder(command).inheritIO().start().waitFor() != 0) {
+            throw new IllegalStateException(String.join(" ", command) + " failed");
+        }
+        return true;
+    }
+
+    private void createByTool(String topic, int queues) throws Exception {
         for (int attempt = 0; ; attempt++) {
             try {
                 admin.createAndUpdateTopicConfig(master(), new TopicConfig(topic, queues, queues));
-                break;
+                return;
             } catch (Exception e) {
                 if (attempt > 60) {
                     throw e;
                 }
                 Thread.sleep(500);
             }
+        }
+    }
+
+    @Override
+    public void createTopic(String topic, int queues) throws Exception {
+        if (!isDoneByControl("create-topic", topic, Integer.toString(queues))) {
+            createByTool(topic, queues);
         }
         for (int attempt = 0; attempt < 200; attempt++) {
             try {
@@ -117,6 +136,9 @@ public final class RocketmqDriver implements Driver {
 
     @Override
     public void deleteTopic(String topic) throws Exception {
+        if (isDoneByControl("delete-topic", topic)) {
+            return;
+        }
         ClusterInfo cluster = admin.examineBrokerClusterInfo();
         Set<String> addresses = new HashSet<>();
         for (BrokerData broker : cluster.getBrokerAddrTable().values()) {
