@@ -66,7 +66,9 @@ public enum Feature {
     UNDO(9, "deletions that can be undone"),
 
     /** Our own client sends messages that wait, or are in order, in compact batches. */
-    BATCH_VERSION_2(9, "batches that wait or keep an order");
+    BATCH_VERSION_2(9, "batches that wait or keep an order"),
+    /** A topic that comes back under its name still knows which batches of a producer it has. */
+    PRODUCERS_RETURN(10, "no repetitions after an undelete");
 
     /** Of the first format, which brought no feature. */
     public static final int LEVEL_FIRST = 1;

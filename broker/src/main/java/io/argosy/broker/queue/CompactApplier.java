@@ -82,7 +82,6 @@ public final class CompactApplier implements CommandApplier {
         this.topics = topics;
         this.queues = queues;
         this.sequences = sequences;
-        topics.onReturn((topicId, entryTimeMillis) -> topicReturned(topicId));
         load(store);
     }
 
@@ -249,8 +248,8 @@ public final class CompactApplier implements CommandApplier {
         }
     }
 
-    /** Producers count by the topic's name, which may be another one now: a new batch must not pass for a repetition. */
-    private void topicReturned(int topicId) {
+    /** Producers count by the topic's name. Under another one a new batch must not pass for a repetition. */
+    public void forgetProducersOf(int topicId) {
         for (int row : sequences.rowsOf(topicId)) {
             forget(row);
         }

@@ -1,5 +1,6 @@
 package io.argosy.broker.replicated;
 
+import io.argosy.broker.feature.Feature;
 import io.argosy.broker.audit.ChangeLog;
 import io.argosy.broker.feature.FeatureLevel;
 import io.argosy.broker.group.AppliedProgress;
@@ -43,7 +44,12 @@ public record ReplicatedState(
                 topicId -> topics.topic(topicId).isPresent(),
                 queues);
         topics.onDelete(progress::topicDeleted);
-        topics.onReturn(progress::topicReturned);
+        topics.onReturn((topicId, renamed, entryTimeMillis) -> {
+            if (renamed || !features.isOn(Feature.PRODUCERS_RETURN)) {
+                compact.forgetProducersOf(topicId);
+            }
+            progress.topicReturned(topicId, entryTimeMillis);
+        });
         topics.onSpread(progress::topicSpread);
         ReleaseApplier released = new ReleaseApplier(topics, queues, progress, waiting, published, features);
         SharedSettings settings = new SharedSettings(store);

@@ -236,7 +236,7 @@ public final class TopicTable implements Topics, CommandApplier {
     /** Hears of a deleted topic that comes back. */
     @FunctionalInterface
     public interface ReturnListener {
-        void returned(int topicId, long entryTimeMillis);
+        void returned(int topicId, boolean renamed, long entryTimeMillis);
     }
 
     /** As {@link #onDelete}, for each topic that comes back; before readers see it. */
@@ -502,7 +502,8 @@ public final class TopicTable implements Topics, CommandApplier {
                     changedMillis, other == null ? 0 : other.changedMillis(), command.changedMillis());
             delete(new DeleteTopic(command.timestampMillis(), command.name(), command.untilMillis()));
         }
-        returnListeners.forEach(listener -> listener.returned(topic.topicId(), entryTimeMillis));
+        boolean renamed = !topic.name().equals(command.name());
+        returnListeners.forEach(listener -> listener.returned(topic.topicId(), renamed, entryTimeMillis));
         show(topic.backAs(command.name(), changedMillis));
         settingsChanges.incrementAndGet();
         return Undo.Result.DONE;

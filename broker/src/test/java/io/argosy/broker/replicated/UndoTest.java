@@ -2,6 +2,8 @@ package io.argosy.broker.replicated;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.command.Command;
 import io.argosy.broker.command.ConfigureBrokerGroup;
@@ -247,6 +249,7 @@ final class UndoTest {
 
     @Test
     void theFirstBatchToANewNameIsNoRepetitionOfTheFirstToTheOldOne() {
+        leader.commit(new RaiseLevel(NOW, Feature.LEVEL_KNOWN));
         ByteBuffer first = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS);
         leader.raft.propose(first, Entry.crcOf(first), result -> {});
         delete("orders");
@@ -257,6 +260,22 @@ final class UndoTest {
         leader.raft.propose(next, Entry.crcOf(next), result -> {});
 
         assertThat(messages(ORDERS)).isEqualTo(2);
+    }
+
+    /** Replicas that do not know the level forget the producers, and all must hold the same. */
+    @ParameterizedTest
+    @CsvSource({"9, 2", "10, 1"})
+    void aBatchThatIsRepeatedAfterItsTopicCameBackIsStoredOnce(int level, int stored) {
+        leader.commit(new RaiseLevel(NOW, level));
+        ByteBuffer batch = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS);
+        leader.raft.propose(batch.duplicate(), Entry.crcOf(batch), result -> {});
+        delete("orders");
+        topic(ORDERS, Step.BACK, "orders");
+        restart();
+
+        leader.raft.propose(batch.duplicate(), Entry.crcOf(batch), result -> {});
+
+        assertThat(messages(ORDERS)).isEqualTo(stored);
     }
 
     @Test
