@@ -231,7 +231,8 @@ public final class PublishApplier implements CommandApplier {
             hashes.next();
             duplicate[i] = recent.find(hashes.high(), hashes.low());
             if (duplicate[i]) {
-                offsets[i] = recent.foundOffset();
+                // A ticket is no offset, and an offset no ticket: it could name another message.
+                offsets[i] = (recent.foundQueueId() == WAITING) == (queueId == WAITING) ? recent.foundOffset() : 0;
                 duplicates++;
             } else {
                 if (byPlace && i > first + added) {

@@ -680,6 +680,29 @@ class DelayedMessagesTest implements Leadership {
         assertThat(delivered()).containsExactly("a");
     }
 
+    /** Its time was over at the first try, and the clock of the next leader is behind. */
+    @Test
+    void aMessageInItsQueueThatIsSentAgainToWaitGetsNoOffsetForATicket() {
+        raise();
+        handle("a", -1);
+        handle("b", -1);
+
+        assertThat(RecallHandle.decode(handle("b", 5000)).orElseThrow().ticket()).isZero();
+        assertThat(recall(handle("b", 5000)).getStatus().getCode()).isEqualTo(Code.NOT_FOUND);
+        pass(60_000);
+        assertThat(delivered()).containsExactly("a", "b");
+    }
+
+    @Test
+    void aMessageThatWaitedAndIsSentAgainAfterItsTimeGetsNoTicketForAnOffset() {
+        raise();
+        handle("a", 5000);
+        pass(6000);
+
+        assertThat(send("a", -1000).getEntries(0).getOffset()).isZero();
+        assertThat(delivered()).containsExactly("a");
+    }
+
     @Test
     void aRecallHasADefiniteAnswer() {
         raise();
