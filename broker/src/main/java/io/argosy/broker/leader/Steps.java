@@ -26,7 +26,10 @@ public final class Steps {
         this.next = next;
     }
 
-    /** Takes all steps there are. Call after anything that may have made one possible, without the lock. */
+    /**
+     * Takes all steps there are. Call after anything that may have made one possible, without the lock. What a step
+     * throws comes out after the last one: other threads have left their steps to this one.
+     */
     public void take() {
         synchronized (lock) {
             if (underWay) {
@@ -34,13 +37,26 @@ public final class Steps {
             }
             underWay = true;
         }
+        RuntimeException failure = null;
         for (Optional<Runnable> step = decide(); step.isPresent(); step = decide()) {
-            step.get().run();
+            try {
+                step.get().run();
+            } catch (RuntimeException e) {
+                if (failure == null) {
+                    failure = e;
+                } else {
+                    failure.addSuppressed(e);
+                }
+            }
+        }
+        if (failure != null) {
+            throw failure;
         }
     }
 
     private Optional<Runnable> decide() {
         synchronized (lock) {
+            underWay = false;
             Optional<Runnable> step = next.get();
             underWay = step.isPresent();
             return step;
