@@ -70,10 +70,13 @@ final class ConsumerCalls {
             Duration longPolling,
             String attemptId) {}
 
+    /** A topic in one broker group. */
+    record Place(String topic, String brokerGroup) {}
+
     /** All that servers need of a message that was received: its body may go. */
-    record Handle(String topic, String brokerGroup, String messageId, String receiptHandle) {
+    record Handle(Place place, String messageId, String receiptHandle) {
         static Handle of(ReceivedMessage message) {
-            return new Handle(message.topic(), message.queue().group(), message.messageId(), message.receiptHandle());
+            return new Handle(new Place(message.topic(), message.queue().group()), message.messageId(), message.receiptHandle());
         }
     }
 
@@ -141,11 +144,12 @@ final class ConsumerCalls {
         }
     }
 
-    /** Acknowledges messages of one topic and broker group; each entry of the answer has its own status. */
-    CompletableFuture<AckMessageResponse> ack(String topic, String brokerGroup, List<Handle> messages) {
+    /** Acknowledges messages of one place, at least one; each entry of the answer has its own status. */
+    CompletableFuture<AckMessageResponse> ack(List<Handle> messages) {
+        Place place = messages.get(0).place;
         AckMessageRequest.Builder request = AckMessageRequest.newBuilder()
                 .setGroup(Queue.resource(identity.namespace(), group))
-                .setTopic(Queue.resource(identity.namespace(), topic));
+                .setTopic(Queue.resource(identity.namespace(), place.topic));
         for (Handle message : messages) {
             request.addEntries(AckMessageEntry.newBuilder()
                     .setMessageId(message.messageId())
@@ -153,11 +157,11 @@ final class ConsumerCalls {
         }
         CompletableFuture<AckMessageResponse> result = new CompletableFuture<>();
         link.call(
-                new Target.Group(brokerGroup),
+                new Target.Group(place.brokerGroup),
                 MessagingServiceGrpc.getAckMessageMethod(),
                 request.build(),
                 identity,
-                "acknowledging " + messages.size() + " messages of topic " + topic,
+                "acknowledging " + messages.size() + " messages of topic " + place.topic,
                 link.nanoTime() + timeout.toNanos(),
                 AckMessageResponse::getStatus,
                 Futures.into(result));
@@ -179,17 +183,17 @@ final class ConsumerCalls {
             Handle message, Duration invisible, String failure) {
         ChangeInvisibleDurationRequest.Builder request = ChangeInvisibleDurationRequest.newBuilder()
                 .setGroup(Queue.resource(identity.namespace(), group))
-                .setTopic(Queue.resource(identity.namespace(), message.topic()))
+                .setTopic(Queue.resource(identity.namespace(), message.place.topic))
                 .setReceiptHandle(message.receiptHandle())
                 .setMessageId(message.messageId())
                 .setInvisibleDuration(Sessions.protoDuration(invisible));
         FailureText.into(request, failure);
         return link.ask(
-                new Target.Group(message.brokerGroup()),
+                new Target.Group(message.place.brokerGroup),
                 MessagingServiceGrpc.getChangeInvisibleDurationMethod(),
                 request.build(),
                 identity,
-                "changing the invisible duration of a message of topic " + message.topic(),
+                "changing the invisible duration of a message of topic " + message.place.topic,
                 timeout,
                 ChangeInvisibleDurationResponse::getStatus);
     }

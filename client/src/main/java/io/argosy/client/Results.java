@@ -1,5 +1,6 @@
 package io.argosy.client;
 
+import io.argosy.client.ConsumerCalls.Place;
 import io.argosy.client.ConsumerCalls.Handle;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.ClusterLink;
@@ -36,8 +37,6 @@ final class Results {
     /** By then servers have taken a message back. */
     private static final long KEPT_NANOS = Duration.ofHours(3).toNanos();
 
-    private record Place(String topic, String brokerGroup) {}
-
     private static final class Lane {
         final Deque<Handle> waiting = new ArrayDeque<>();
         boolean underWay;
@@ -58,18 +57,18 @@ final class Results {
     }
 
     void ack(ReceivedMessage message) {
-        Place place = new Place(message.topic(), message.queue().group());
+        Handle handle = Handle.of(message);
         List<Handle> batch;
         Lane lane;
         synchronized (this) {
             if (open++ == 0) {
                 idle = new CompletableFuture<>();
             }
-            lane = lanes.computeIfAbsent(place, each -> new Lane());
-            lane.waiting.add(Handle.of(message));
+            lane = lanes.computeIfAbsent(handle.place(), each -> new Lane());
+            lane.waiting.add(handle);
             batch = take(lane);
         }
-        send(place, lane, batch);
+        send(lane, batch);
     }
 
     /** @param why as {@link ConsumerCalls#changeInvisible(Handle, Duration, String)} takes it */
@@ -95,11 +94,11 @@ final class Results {
         return batch;
     }
 
-    private void send(Place place, Lane lane, List<Handle> batch) {
+    private void send(Lane lane, List<Handle> batch) {
         if (batch.isEmpty()) {
             return;
         }
-        insist(() -> acknowledge(place, batch), () -> {
+        insist(() -> acknowledge(batch), () -> {
             List<Handle> next;
             CompletableFuture<Void> nowIdle = null;
             synchronized (this) {
@@ -113,14 +112,14 @@ final class Results {
             if (nowIdle != null) {
                 nowIdle.complete(null);
             }
-            send(place, lane, next);
+            send(lane, next);
         });
     }
 
-    private CompletableFuture<?> acknowledge(Place place, List<Handle> batch) {
-        return calls.ack(place.topic, place.brokerGroup, batch).thenAccept(answer -> {
+    private CompletableFuture<?> acknowledge(List<Handle> batch) {
+        return calls.ack(batch).thenAccept(answer -> {
             if (!StatusCodes.isSuccess(answer.getStatus().getCode())) {
-                throw StatusCodes.failure(answer.getStatus(), "acknowledging messages of topic " + place.topic);
+                throw StatusCodes.failure(answer.getStatus(), "acknowledging messages of topic " + batch.get(0).place().topic());
             }
         });
     }

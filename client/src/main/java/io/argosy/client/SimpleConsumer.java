@@ -1,5 +1,7 @@
 package io.argosy.client;
 
+import io.argosy.client.ConsumerCalls.Handle;
+import io.argosy.client.ConsumerCalls.Place;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.Callbacks;
 import io.argosy.client.internal.ClientIdentity;
@@ -139,16 +141,16 @@ public final class SimpleConsumer implements AutoCloseable {
                 return;
             }
             Place place = turn.place;
-            topic = place.topic;
+            topic = place.topic();
             spread = turn.groups > 1;
             looks = spread && turns.getAndIncrement() < turn.groups;
             Duration left = Duration.ofNanos(looks ? 0 : Math.max(0, deadlineNanos - link.nanoTime()));
             stream = calls.receive(
                     new ConsumerCalls.Receive(
-                            place.topic,
-                            place.brokerGroup,
+                            place.topic(),
+                            place.brokerGroup(),
                             ConsumerCalls.ONLY,
-                            topics.getOrDefault(place.topic, Filter.ALL),
+                            topics.getOrDefault(place.topic(), Filter.ALL),
                             messagesMax,
                             Optional.of(invisible),
                             left,
@@ -207,17 +209,12 @@ public final class SimpleConsumer implements AutoCloseable {
 
     /** Without waiting. */
     List<CompletableFuture<AckMessageResponse>> acknowledge(Collection<ReceivedMessage> messages) {
-        Map<Place, List<ReceivedMessage>> byPlace = new LinkedHashMap<>();
+        Map<Place, List<Handle>> byPlace = new LinkedHashMap<>();
         for (ReceivedMessage message : messages) {
-            byPlace.computeIfAbsent(new Place(message.topic(), message.queue().group()), place -> new ArrayList<>())
-                    .add(message);
+            Handle handle = Handle.of(message);
+            byPlace.computeIfAbsent(handle.place(), place -> new ArrayList<>()).add(handle);
         }
-        List<CompletableFuture<AckMessageResponse>> answers = new ArrayList<>();
-        byPlace.forEach((place, group) -> answers.add(calls.ack(
-                place.topic,
-                place.brokerGroup,
-                group.stream().map(ConsumerCalls.Handle::of).toList())));
-        return answers;
+        return byPlace.values().stream().map(calls::ack).toList();
     }
 
     private static void requireAcknowledged(AckMessageResponse answer) {
@@ -274,13 +271,12 @@ public final class SimpleConsumer implements AutoCloseable {
     /** Passes over broker groups that cannot be reached, unless that is all of them. */
     private Turn next(List<Turn> places) {
         List<Turn> reachable = places.stream()
-                .filter(turn -> !link.isDown(turn.place.brokerGroup))
+                .filter(turn -> !link.isDown(turn.place.brokerGroup()))
                 .toList();
         List<Turn> choice = reachable.isEmpty() ? places : reachable;
         return choice.get(Math.floorMod(rotor.getAndIncrement(), choice.size()));
     }
 
-    private record Place(String topic, String brokerGroup) {}
 
     /** @param groups in how many broker groups the topic lies */
     private record Turn(Place place, int groups) {}

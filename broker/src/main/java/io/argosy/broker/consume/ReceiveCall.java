@@ -156,6 +156,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
     private void entered(Room opened) {
         room = Optional.of(opened);
         consuming.term().consumers().asks(clientId);
+        numbered.ifPresent(attempt -> opened.lastAnswers.came(clientId, poll, attempt));
         if (autoRenew && !isGivenUp(opened)) {
             // The receives of older clients of ours look alike.
             opened.lastAnswers.asksAgain(clientId, poll, attemptKey, askedNanos, !repeats || poll >= 0);
@@ -543,9 +544,8 @@ final class ReceiveCall implements LiveTerm.Waiter {
         if (undone) {
             undo(opened, slice, from, to);
         } else if (from < to) {
-            long visibleAtMillis = consuming.parts().clock().millis() + ConsumeConfig.DOUBT_MAX.toMillis();
             opened.subscription.held.doubt(
-                    new Slice(slice.queue(), from, (int) (to - from), slice.lease()), visibleAtMillis);
+                    new Slice(slice.queue(), from, (int) (to - from), slice.lease()), consuming.parts().clock().millis());
         }
     }
 

@@ -29,7 +29,7 @@ public record ConsumeConfig(int spanMax, int leasesMax, int parkedPerKeyMax, int
     static final Duration BUSY_PATIENCE = Duration.ofMillis(2500);
 
     /** How long a client that renews automatically keeps messages that may never have reached it. */
-    public static final Duration DOUBT_MAX = Duration.ofSeconds(30);
+    static final Duration DOUBT_MAX = Duration.ofSeconds(30);
 
     /** How long it keeps a message at most. */
     public static final Duration AUTO_RENEW_MAX = Duration.ofHours(3);

@@ -389,15 +389,11 @@ public final class HeldMessages {
     }
 
     /**
-     * Messages of this hand-out may never have reached their client, which would keep them for hours: they are visible
-     * again at the time, unless it acknowledges them before.
+     * These messages may never have reached their client, which would keep them for hours: they are visible
+     * again soon after the doubt began, unless it acknowledges them before.
      */
-    void doubt(HandOut handOut, long visibleAtMillis) {
-        handOut.slices().forEach(slice -> doubt(slice, visibleAtMillis));
-    }
-
-    /** The same for a part of it. */
-    public void doubt(HandOut.Slice slice, long visibleAtMillis) {
+    public void doubt(HandOut.Slice slice, long sinceMillis) {
+        long visibleAtMillis = sinceMillis + ConsumeConfig.DOUBT_MAX.toMillis();
         of(slice).stream().filter(known -> known.lease.autoRenew()).forEach(known -> doubt(known, visibleAtMillis));
     }
 

@@ -55,21 +55,18 @@ public final class LastAnswers {
         this.clock = clock;
     }
 
-    /**
-     * Notes the request of a consumer that numbers them.
-     *
-     * @return whether a later one has come: then nobody waits for the answer to this one
-     */
-    public boolean isGivenUp(String clientId, int poll, AttemptId attempt) {
+    /** Notes the request of a consumer that numbers them. */
+    public void came(String clientId, int poll, AttemptId attempt) {
         Map<Integer, AttemptId> known = newest.computeIfAbsent(clientId, first -> new HashMap<>());
-        AttemptId last = known.get(poll);
-        if (last != null && attempt.isBefore(last)) {
-            return true;
-        }
-        if (last != null || known.size() < POLLS_MAX) {
+        if (!isGivenUp(clientId, poll, attempt) && (known.containsKey(poll) || known.size() < POLLS_MAX)) {
             known.put(poll, attempt);
         }
-        return false;
+    }
+
+    /** Whether a later request has come: then nobody waits for the answer to this one. */
+    public boolean isGivenUp(String clientId, int poll, AttemptId attempt) {
+        AttemptId last = newest.getOrDefault(clientId, Map.of()).get(poll);
+        return last != null && attempt.isBefore(last);
     }
 
     /** If the request came before, and that answer has not left, this one counts. */
@@ -186,7 +183,7 @@ public final class LastAnswers {
             long now = clock.millis(); // Maybe later, by another clock.
             long waitedMillis = TimeUnit.NANOSECONDS.toMillis(loop.nanoTime() - sinceNanos);
             known.held.follow(now);
-            known.held.doubt(given.handOut, now + Math.max(0, ConsumeConfig.DOUBT_MAX.toMillis() - waitedMillis));
+            given.handOut.slices().forEach(slice -> known.held.doubt(slice, now - waitedMillis));
         };
         subscription.ifPresentOrElse(doubt, () -> doubts.add(doubt));
     }
