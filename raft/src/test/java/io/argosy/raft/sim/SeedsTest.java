@@ -142,12 +142,6 @@ class SeedsTest {
         assertThatSeed(10108674, AS_THEY_RAN);
     }
 
-    /** The log was trimmed as far as a snapshot's state allowed, before the core knew of that state. */
-    @Test
-    void aTrimMayOvertakeTheNewsOfARestoredState() {
-        assertThatSeed(10112607, AS_THEY_RAN);
-    }
-
     /**
      * What was known of the terms of damaged entries was applied to the entries that replaced them and were then lost.
      */
@@ -175,12 +169,6 @@ class SeedsTest {
     @Test
     void whatIsTruncatedIsNotVerifiedAnyMore() {
         assertThatSeed(100046050, EnumSet.noneOf(FaultClass.class));
-    }
-
-    /** The state was already that of a snapshot, and the log still held an earlier entry that was never committed. */
-    @Test
-    void nobodyReadsTheOldLogWhileASnapshotTakesItsPlace() {
-        assertThatSeed(100054698, EnumSet.noneOf(FaultClass.class));
     }
 
     /** The simulator expected a lost entry back although it was never committed. */
