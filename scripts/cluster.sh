@@ -361,7 +361,10 @@ main_of() {
 # check_configuration NAME: no server is stopped that could not start again.
 check_configuration() {
   find_java
-  "$java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx128m \
+  local archive
+  archive=$(class_archive "$product")
+  # shellcheck disable=SC2046
+  "$java" $(jvm_flags check) ${archive:+"$archive"} \
     -cp "$(classes_of "$1")" "$(main_of "$1")" \
     --config "$dir/$1.yaml" --check >/dev/null || {
       echo "$1 goes on running as it was: its configuration, $dir/$1.yaml, is not valid" >&2

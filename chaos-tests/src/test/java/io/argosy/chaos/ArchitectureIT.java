@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Holds the arrows between modules that ARCHITECTURE.md draws. Changing one here is a design discussion. */
-class ArchitectureTest {
+class ArchitectureIT {
 
     /** What each module may know of ours, besides itself. */
     private static final Map<String, List<String>> ALLOWED = Map.of(
