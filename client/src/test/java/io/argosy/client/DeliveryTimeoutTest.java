@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.argosy.client.sim.SimulatedGroup;
+import io.argosy.proto.v2.Code;
+import org.junit.jupiter.params.provider.CsvSource;
 import io.argosy.client.internal.Surroundings;
 import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedHost;
@@ -29,13 +32,7 @@ final class DeliveryTimeoutTest {
     @ValueSource(booleans = {false, true})
     void oneUnderWayHasAnUnknownOutcomeAndOneThatWaitedIsNotSentAnyMore(boolean ordered) {
         SimulatedHost replica = cluster.group("g1", 1).hosts().get(0);
-        cluster.topic("t", 1);
-        ArgosyClient client = ArgosyClient.builder()
-                .endpoints("g1-1")
-                .surroundings(new Surroundings(time, network, new Random(2)))
-                .build();
-        time.await(client.link().route("t", Duration.ofSeconds(5)));
-        Producer producer = client.producer()
+        Producer producer = connect().producer()
                 .buffer(1 << 20, Duration.ZERO)
                 .deliveryTimeout(DELIVERY)
                 .build();
@@ -53,6 +50,41 @@ final class DeliveryTimeoutTest {
         replica.thaw();
         time.await(producer.sendAsync(message("z", ordered)));
         assertThat(time.thrown()).isEmpty();
+    }
+
+    /** The first try may stand in a topic that was deleted before the second, and comes back. */
+    @ParameterizedTest
+    @CsvSource({"false, false", "true, false", "true, true"})
+    void aRefusalSaysNothingOfAnEarlierTryWithoutAnOutcome(boolean ordered, boolean compact) {
+        SimulatedGroup group = cluster.group("g1", 1);
+        if (compact) {
+            group.takeBatchVersion2();
+            group.sent().spreadGroupsOver(1);
+        }
+        Producer producer = connect().producer().build();
+        time.await(producer.sendAsync(message("warm", ordered)));
+
+        group.answerSendsWith(Code.PROXY_TIMEOUT, Code.FORBIDDEN);
+        CompletableFuture<SendReceipt> unknown = producer.sendAsync(message("x", ordered));
+        time.pass(DELIVERY);
+        assertThatThrownBy(() -> unknown.getNow(null))
+                .hasCauseInstanceOf(ArgosyException.UnknownOutcome.class)
+                .hasMessageContaining("FORBIDDEN");
+
+        group.answerSendsWith(Code.TOO_MANY_REQUESTS, Code.FORBIDDEN);
+        CompletableFuture<SendReceipt> refused = producer.sendAsync(message("y", ordered));
+        time.pass(DELIVERY);
+        assertThatThrownBy(() -> refused.getNow(null)).hasCauseInstanceOf(ArgosyException.Refused.class);
+    }
+
+    private ArgosyClient connect() {
+        cluster.topic("t", 1);
+        ArgosyClient client = ArgosyClient.builder()
+                .endpoints("g1-1")
+                .surroundings(new Surroundings(time, network, new Random(2)))
+                .build();
+        time.await(client.link().route("t", Duration.ofSeconds(5)));
+        return client;
     }
 
     private static Message message(String body, boolean ordered) {

@@ -9,17 +9,14 @@ import io.argosy.proto.v2.Status;
 import io.argosy.wire.protocol.Statuses;
 
 /**
- * Answers to sends that an earlier leader may have stored before it was lost. If the next one has no room for the
+ * Answers to sends that an earlier leader may have stored before it was lost. If the next one refuses the
  * repetition, that refuses nothing: the first try may stand in the log.
  */
 public final class UnknownOutcome {
 
-    private static final Status MAYBE_STORED =
-            Statuses.of(Code.PROXY_TIMEOUT, "the leader was lost on the way, the message may be stored");
-
     private UnknownOutcome() {}
 
-    /** The same answer, with "unknown" for each "refused, send again". */
+    /** The same answer, with "unknown" for each refusal. */
     public static ByteString of(ByteString response) {
         SendMessageResponse answer;
         try {
@@ -35,6 +32,11 @@ public final class UnknownOutcome {
     }
 
     private static Status told(Status status) {
-        return status.getCode() == Code.TOO_MANY_REQUESTS ? MAYBE_STORED : status;
+        return switch (status.getCode()) {
+            case OK, MULTIPLE_RESULTS, PROXY_TIMEOUT -> status;
+            default -> Statuses.of(
+                    Code.PROXY_TIMEOUT,
+                    "the leader was lost on the way, the message may be stored; the next one said " + status.getCode() + ": " + status.getMessage());
+        };
     }
 }

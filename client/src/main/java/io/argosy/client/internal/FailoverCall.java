@@ -78,6 +78,11 @@ final class FailoverCall<Q, R> {
         link.later(0, () -> reply.failed(failure));
     }
 
+    private void mayBeDone() {
+        maybeDone = true;
+        reply.mayBeDone();
+    }
+
     private CallFailure expired() {
         String reason = last == null ? "no server was known" : last.getMessage();
         int code = last == null ? 0 : last.code();
@@ -151,7 +156,9 @@ final class FailoverCall<Q, R> {
                 reply.answered(message);
                 return;
             }
-            maybeDone |= StatusCodes.isUnknownOutcome(code);
+            if (StatusCodes.isUnknownOutcome(code)) {
+                mayBeDone();
+            }
             last = StatusCodes.failure(status, spec.what);
             link.doubtLeader(spec.target);
             tried.clear();
@@ -172,7 +179,9 @@ final class FailoverCall<Q, R> {
                 case RESOURCE_EXHAUSTED -> later();
                 default -> {
                     // The request may have been on its way when the connection broke or time ran out.
-                    maybeDone |= !Explain.neverConnected(status);
+                    if (!Explain.neverConnected(status)) {
+                        mayBeDone();
+                    }
                     attempt();
                 }
             }

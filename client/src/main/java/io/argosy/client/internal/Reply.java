@@ -7,6 +7,9 @@ public interface Reply<R> {
 
     void failed(CallFailure failure);
 
+    /** An attempt has ended without a known outcome: a later refusal says nothing of it. */
+    default void mayBeDone() {}
+
     /** Asked before each attempt: if so, the call fails as if its time were over. */
     default boolean givesUp() {
         return false;

@@ -1,5 +1,6 @@
 package io.argosy.client.sim;
 
+import java.util.Optional;
 import io.argosy.client.sim.SimulatedHost.Incoming;
 import io.argosy.client.sim.SimulatedHost.Outgoing;
 import io.argosy.proto.v1.ProduceOutcome;
@@ -60,6 +61,10 @@ final class ProduceService implements Incoming<BatchIn> {
     }
 
     private ProduceOutcome.Builder decide(BatchIn request, BatchIn.Place batch) {
+        Optional<Code> chosen = group.nextCode();
+        if (chosen.isPresent()) {
+            return refusal(chosen.get());
+        }
         SimulatedNetwork network = group.network();
         if (network.happens(network.faults().busy())) {
             return refusal(Code.TOO_MANY_REQUESTS);

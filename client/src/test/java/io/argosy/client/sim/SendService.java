@@ -1,5 +1,6 @@
 package io.argosy.client.sim;
 
+import java.util.Optional;
 import com.google.protobuf.UnknownFieldSet;
 import io.argosy.client.sim.SimulatedHost.Incoming;
 import io.argosy.client.sim.SimulatedHost.Outgoing;
@@ -53,6 +54,11 @@ final class SendService implements Incoming<SendMessageRequest> {
 
     private void decide(SendMessageRequest request) {
         if (over) {
+            return;
+        }
+        Optional<Code> chosen = group.nextCode();
+        if (chosen.isPresent()) {
+            answer(SendMessageResponse.newBuilder().setStatus(SimulatedCluster.status(chosen.get())));
             return;
         }
         SimulatedNetwork network = group.network();

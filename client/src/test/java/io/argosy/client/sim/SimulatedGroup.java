@@ -1,5 +1,7 @@
 package io.argosy.client.sim;
 
+import java.util.ArrayDeque;
+import java.util.Deque;
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.ClusterGrpc;
 import io.argosy.proto.v1.DescribeClusterResponse;
@@ -21,6 +23,7 @@ import java.util.Optional;
  */
 public final class SimulatedGroup {
 
+    private final Deque<Code> nextCodes = new ArrayDeque<>();
     private final String name;
     private final List<SimulatedHost> hosts;
     private final SimulatedCluster cluster;
@@ -64,6 +67,15 @@ public final class SimulatedGroup {
     }
 
     /** The messages that came by SendMessage; consumers cannot read them. */
+    /** The next sends get these codes, one each, and store nothing. */
+    public void answerSendsWith(Code... codes) {
+        nextCodes.addAll(List.of(codes));
+    }
+
+    Optional<Code> nextCode() {
+        return Optional.ofNullable(nextCodes.poll());
+    }
+
     public SendLog sent() {
         return sent;
     }

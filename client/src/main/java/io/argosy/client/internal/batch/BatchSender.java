@@ -367,6 +367,12 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
             }
 
             @Override
+            public void refused(CallFailure failure, boolean maybeStored) {
+                batch.maybeStored |= maybeStored;
+                failed(failure);
+            }
+
+            @Override
             public void failed(CallFailure failure) {
                 if (batch.stranded && takeBack(request, batch, failure)) {
                     return;

@@ -141,6 +141,7 @@ final class GroupBatches implements AutoCloseable {
         private long baseOffset;
         private Optional<CallFailure> failure = Optional.empty();
         private boolean neverStored;
+        private boolean refusedAfterUnknown;
         private int told;
 
         Batch(Request request, Labels labels, List<Message> messages) {
@@ -171,6 +172,7 @@ final class GroupBatches implements AutoCloseable {
         public void refused(CallFailure why, boolean maybeStored) {
             // The cluster looks for a repetition before it looks whether groups are in their queue.
             neverStored = !maybeStored || why.code() == Code.ILLEGAL_MESSAGE_GROUP_VALUE;
+            refusedAfterUnknown = !neverStored;
             failed(why);
         }
 
@@ -188,6 +190,7 @@ final class GroupBatches implements AutoCloseable {
             } else if (neverStored) {
                 outcomes.refused(send, failure.get());
             } else {
+                send.maybeStored |= refusedAfterUnknown;
                 outcomes.failed(send, failure.get());
             }
         }

@@ -326,6 +326,11 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
                     }
 
                     @Override
+                    public void mayBeDone() {
+                        request.sends.forEach(send -> send.maybeStored = true);
+                    }
+
+                    @Override
                     public boolean givesUp() {
                         if (link.nanoTime() - leftNanos >= STRANDED_NANOS) {
                             request.instead = request.lane.topic.insteadOf(request.lane.brokerGroup);
@@ -364,8 +369,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
             if (status.getCode() == Code.OK) {
                 request.end(send, () -> send.stored(owner, entry));
             } else if (StatusCodes.isRetryable(status.getCode()) && endNanos(send, now) - now > 0) {
-                // An earlier attempt of the same request may have stored it.
-                send.maybeStored = true;
+                send.maybeStored |= StatusCodes.isUnknownOutcome(status.getCode());
                 request.again.add(send);
             } else {
                 ArgosyException failure = failures.computeIfAbsent(

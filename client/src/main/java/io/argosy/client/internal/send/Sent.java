@@ -32,7 +32,7 @@ public abstract class Sent {
 
     /** What its listeners hear: that the last attempt did nothing says nothing of earlier ones. */
     protected final ArgosyException told(SendOwner owner, ArgosyException failure) {
-        return maybeStored && failure.retryable()
+        return maybeStored && (failure.retryable() || failure instanceof ArgosyException.Refused)
                 ? owner.exception(new CallFailure(
                         CallFailure.Kind.UNKNOWN_OUTCOME,
                         failure.code(),
