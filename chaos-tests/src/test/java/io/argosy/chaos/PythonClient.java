@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Assumptions;
 /** The unmodified Python client: pip installs it, unless {@code -Dargosy.python} names an interpreter that has it. */
 final class PythonClient {
 
-    private static final String CLIENT = "rocketmq-python-client==5.0.4";
+    private static final String CLIENT = "rocketmq-python-client==5.1.1";
 
     private final Path folder;
     private final String python;
@@ -53,14 +53,32 @@ final class PythonClient {
 
     /** Runs a script to its end and returns what it printed. */
     String run(int secondsMax, String script, String... arguments) throws IOException, InterruptedException {
-        Path scripts = Path.of(TestCluster.required("argosy.home"), "chaos-tests/src/test/python");
-        List<String> command =
-                new ArrayList<>(List.of(python, scripts.resolve(script).toString()));
-        command.addAll(List.of(arguments));
+        List<String> command = command(script, arguments);
         boolean done = ends(secondsMax, command);
         String printed = Files.readString(out());
         assertThat(done).as("%s%n%s", command, printed).isTrue();
         return printed;
+    }
+
+    /** The caller reads what the script prints, and ends it. */
+    Process start(String script, String... arguments) throws IOException {
+        return builder(command(script, arguments)).redirectError(out().toFile()).start();
+    }
+
+    private List<String> command(String script, String... arguments) {
+        Path scripts = Path.of(TestCluster.required("argosy.home"), "chaos-tests/src/test/python");
+        List<String> command =
+                new ArrayList<>(List.of(python, scripts.resolve(script).toString()));
+        command.addAll(List.of(arguments));
+        return command;
+    }
+
+    private ProcessBuilder builder(List<String> command) {
+        ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
+        // The client writes its log below the user's home.
+        builder.environment().put("HOME", folder.toString());
+        builder.environment().put("PYTHONPATH", packages());
+        return builder;
     }
 
     private String packages() {
@@ -73,16 +91,9 @@ final class PythonClient {
 
     /** Whether the command is there and ends well in that time. */
     private boolean ends(int secondsMax, List<String> command) throws InterruptedException {
-        ProcessBuilder builder = new ProcessBuilder(command)
-                .directory(folder.toFile())
-                .redirectErrorStream(true)
-                .redirectOutput(out().toFile());
-        // The client writes its log below the user's home.
-        builder.environment().put("HOME", folder.toString());
-        builder.environment().put("PYTHONPATH", packages());
         Process process;
         try {
-            process = builder.start();
+            process = builder(command).redirectErrorStream(true).redirectOutput(out().toFile()).start();
         } catch (IOException notInstalled) {
             return false;
         }
