@@ -2,6 +2,7 @@ package io.argosy.cli;
 
 import io.argosy.benchmarks.BenchCommand;
 import io.argosy.cli.basics.CommandFailure;
+import io.argosy.cli.basics.CommandGroup;
 import io.argosy.cli.basics.ExitCodes;
 import io.argosy.cli.cluster.BrokerGroupCommand;
 import io.argosy.cli.cluster.ClusterCommand;
@@ -44,6 +45,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
@@ -117,7 +119,7 @@ public final class ArgosyMain extends MainOptions implements Runnable {
 
     /** The command line with its subcommands, for tests and embedding. It neither reads nor writes profiles. */
     public static CommandLine commandLine() {
-        return commandLine(COMMANDS, Surroundings.embedded());
+        return commandLineFor(new String[0]);
     }
 
     /** The same, with only the command that the words call: all of them take longer than a short command. */
@@ -127,27 +129,51 @@ public final class ArgosyMain extends MainOptions implements Runnable {
 
     /** The same, with this environment and these profiles. */
     public static CommandLine commandLineFor(String[] words, Surroundings surroundings) {
-        if (words.length == 0 || NEED_ALL.contains(words[0])) {
-            return commandLine(COMMANDS, surroundings);
+        CommandLine line = new CommandLine(new ArgosyMain(surroundings));
+        List<String> rest = afterOptions(line.getCommandSpec(), List.of(words));
+        Optional<Class<?>> called =
+                rest.isEmpty() || NEED_ALL.contains(rest.get(0)) ? Optional.empty() : named(COMMANDS, rest.get(0));
+        called.ifPresentOrElse(
+                type -> line.addSubcommand(calledPart(type, rest)), () -> COMMANDS.forEach(line::addSubcommand));
+        Failures failures = new Failures();
+        return line.setCaseInsensitiveEnumValuesAllowed(true)
+                .setExecutionExceptionHandler(failures)
+                .setParameterExceptionHandler(failures);
+    }
+
+    /** The words from the first one that is neither an option with a value nor that value. */
+    private static List<String> afterOptions(CommandSpec main, List<String> words) {
+        int at = 0;
+        while (at < words.size()) {
+            String[] nameAndValue = words.get(at).split("=", 2);
+            OptionSpec option = main.optionsMap().get(nameAndValue[0]);
+            if (option == null || option.arity().max() != 1) {
+                break;
+            }
+            at += nameAndValue.length == 2 ? 1 : 2;
         }
-        List<Class<?>> called = COMMANDS.stream()
-                .filter(type -> type.getAnnotation(Command.class).name().equals(words[0]))
-                .toList();
-        return commandLine(called.isEmpty() ? COMMANDS : called, surroundings);
+        return words.subList(Math.min(at, words.size()), words.size());
+    }
+
+    /** Of a command that only has subcommands, just the one that the second word names; else all of the command. */
+    private static CommandLine calledPart(Class<?> type, List<String> words) {
+        if (words.size() < 2 || !CommandGroup.class.isAssignableFrom(type)) {
+            return new CommandLine(type);
+        }
+        return named(List.of(type.getAnnotation(Command.class).subcommands()), words.get(1))
+                .map(called -> new CommandLine(CommandSpec.create().name(words.get(0))).addSubcommand(called))
+                .orElseGet(() -> new CommandLine(type));
+    }
+
+    private static Optional<Class<?>> named(List<Class<?>> commands, String name) {
+        return commands.stream()
+                .filter(type -> type.getAnnotation(Command.class).name().equals(name))
+                .findFirst();
     }
 
     @Override
     protected CommandLine another(List<String> words) {
         return commandLineFor(words.toArray(String[]::new), Surroundings.NOTHING);
-    }
-
-    private static CommandLine commandLine(List<Class<?>> commands, Surroundings surroundings) {
-        Failures failures = new Failures();
-        CommandLine line = new CommandLine(new ArgosyMain(surroundings));
-        commands.forEach(line::addSubcommand);
-        return line.setCaseInsensitiveEnumValuesAllowed(true)
-                .setExecutionExceptionHandler(failures)
-                .setParameterExceptionHandler(failures);
     }
 
     public static void main(String[] args) {
@@ -198,9 +224,7 @@ public final class ArgosyMain extends MainOptions implements Runnable {
         }
         boolean unknown = words.length > 1
                 && !words[0].startsWith("-")
-                && COMMANDS.stream()
-                        .noneMatch(
-                                type -> type.getAnnotation(Command.class).name().equals(words[0]));
+                && named(COMMANDS, words[0]).isEmpty();
         return unknown ? new String[] {words[0]} : words;
     }
 

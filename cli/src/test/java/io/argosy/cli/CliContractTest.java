@@ -9,6 +9,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.cli.basics.DurationConverter;
 import io.argosy.cli.basics.ExitCodes;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.lang.reflect.AnnotatedElement;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -240,6 +242,41 @@ final class CliContractTest {
 
         assertThat(run.code()).isEqualTo(ExitCodes.NOT_REACHABLE);
         assertThat(run.err()).contains(NOBODY).contains("connection refused").doesNotContain("finishConnect");
+    }
+
+    @Test
+    void onlyTheCommandThatIsCalledIsBuilt() {
+        for (String line : List.of("topic list", "-e a:1 --profile=p --user u topic list")) {
+            CommandLine built = ArgosyMain.commandLineFor(line.split(" ", -1));
+
+            assertThat(built.getSubcommands()).containsOnlyKeys("topic");
+            assertThat(built.getSubcommands().values())
+                    .allSatisfy(topic -> assertThat(topic.getSubcommands()).containsOnlyKeys("list"));
+        }
+    }
+
+    @Test
+    void helpAndMistakesReadAsIfAllCommandsWereBuilt() {
+        CommandLine all = ArgosyMain.commandLine();
+        for (String line : List.of(
+                "-e",
+                "--help topic list",
+                "-e a:1 help topic",
+                "--user u topik list",
+                "--user=u topic lst",
+                "topic --help",
+                "topic list --help",
+                "topic list create",
+                "topic list --delted")) {
+            String[] words = line.split(" ", -1);
+            StringWriter out = new StringWriter();
+            StringWriter err = new StringWriter();
+            int code = all.setOut(new PrintWriter(out, true))
+                    .setErr(new PrintWriter(err, true))
+                    .execute(words);
+
+            assertThat(Run.of(words)).as(line).isEqualTo(new Run(code, out.toString(), err.toString()));
+        }
     }
 
     @Test
