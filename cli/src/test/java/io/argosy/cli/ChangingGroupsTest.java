@@ -1,0 +1,152 @@
+package io.argosy.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.cli.basics.ExitCodes;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+
+/** A cluster grows from two broker groups to four, and some of them die. */
+final class ChangingGroupsTest extends GrowingCluster {
+
+    @Test
+    @Order(1)
+    void aDeadGroupCostsItsPartAndTakesTheSettingsThatItMissed() throws Exception {
+        json("topic create kept --groups 2");
+        json("group create patient");
+        json("topic create of-g1 --broker-group g1");
+        done("g1", "produce", "of-g1", "-m", "x", "-k", "order-7");
+        json("topic create lonely --broker-group g2 --retention 5h");
+        kill("g2", "g1");
+
+        for (String line : List.of(
+                "topic list",
+                "group list",
+                "dlq list",
+                "timer list",
+                "txn list",
+                "message query --key order-7",
+                "topic describe kept",
+                "group describe patient")) {
+            // It is not waited for: all of these together may take less time than each is given.
+            Run rest = run("10m", "g1", List.of(line.split(" ", -1)));
+            assertThat(rest.code()).as(rest.err()).isEqualTo(ExitCodes.PARTIAL);
+            assertThat(rest.out()).isNotEmpty();
+            assertThat(rest.err()).contains("warning: broker group g2 is left out: ");
+        }
+        Run status = run("cluster status");
+        assertThat(status.out()).contains("g2/1");
+        assertThat(status.code()).isEqualTo(ExitCodes.PARTIAL);
+        fails(ExitCodes.NOT_REACHABLE, "topic delete kept --yes", "g2 does not answer");
+        fails(ExitCodes.NOT_REACHABLE, "topic undelete kept", "so nothing came back");
+        fails(ExitCodes.NOT_REACHABLE, "group delete patient --yes", "g2 does not answer");
+        fails(ExitCodes.NOT_REACHABLE, "topic create steps --type fifo", "g2 does not answer");
+        // Both count on knowing all places of the topic.
+        fails(ExitCodes.NOT_REACHABLE, "topic alter kept --queues 20", "g2 does not answer");
+        fails(ExitCodes.NOT_REACHABLE, "topic alter kept --type fifo", "g2 does not answer");
+        fails(ExitCodes.OK, "topic alter kept --retention 1h", "g2 takes these settings");
+        fails(ExitCodes.OK, "group alter patient --attempts 40", "g2 takes these settings");
+
+        // A further place with the defaults, as a first message makes it once the routes have expired.
+        json("topic create lonely");
+
+        start(2);
+        awaitAll();
+        awaitInGroup("g1", "topic describe lonely", "retentionMillis", "18000000");
+        awaitInGroup("g2", "topic describe kept", "retentionMillis", "3600000");
+        awaitInGroup("g2", "topic describe kept", "oldRetentionMillis", "259200000");
+        awaitInGroup("g2", "group describe patient", "attempts", "40");
+
+        // As if the tool had died after the first group.
+        json("topic alter kept --retention 30m --broker-group g2");
+        awaitInGroup("g1", "topic describe kept", "retentionMillis", "1800000");
+    }
+
+    private void awaitInGroup(String group, String line, String field, String value) {
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(text(line + " --broker-group " + group, field))
+                        .isEqualTo(value));
+    }
+
+    @Test
+    @Order(2)
+    void aNewGroupKnowsTheConsumerGroupsAndGetsItsShareOfTopics() throws Exception {
+        json("group create early --attempts 5");
+        json("topic create steps --type fifo --broker-group g1");
+        nothingIsReplacedWhereThatWouldBeForGood();
+        awaitInGroup("g3", "group describe early", "attempts", "5");
+
+        json("topic create three --queues 12 --groups 3");
+        assertThat(ofQueues("three", "")).isEqualTo(Map.of("g1", 4L, "g2", 4L, "g3", 4L));
+        // PlacementTest shows how even that is.
+        assertThat(text("topic create payments", "brokerGroup")).isEqualTo("g3");
+        assertThat(text("topic create t", "brokerGroup")).isEqualTo("g2");
+
+        fails(ExitCodes.REFUSED, "topic spread steps", "is of type fifo");
+        fails(ExitCodes.OK, "topic spread --all --queues 1", "steps is of type fifo");
+        assertThat(ofQueues("t", "")).isEqualTo(Map.of("g1", 1L, "g2", 8L, "g3", 1L));
+        assertThat(ofQueues("steps", "")).containsOnlyKeys("g1");
+    }
+
+    /** Starts g3, at the feature level before. */
+    private void nothingIsReplacedWhereThatWouldBeForGood() throws Exception {
+        for (String kind : List.of("topic", "group")) {
+            json(kind + " create taken");
+            json(kind + " delete taken --yes");
+        }
+        Files.writeString(Files.createDirectory(folder.resolve("g3")).resolve("feature-hold"), "8");
+        start(3);
+        await().atMost(PATIENCE)
+                .untilAsserted(() ->
+                        assertThat(run("raft features --broker-group g3").out()).contains("g3 is at feature level 8"));
+
+        for (String kind : List.of("topic", "group")) {
+            await().atMost(PATIENCE).untilAsserted(() -> json(kind + " create taken --broker-group g3"));
+            fails(ExitCodes.REFUSED, kind + " undelete taken --replace", "taken in g3, so nothing came back");
+            json(kind + " describe taken --broker-group g3");
+            assertThat(json(kind + " list --deleted").get("items").findValuesAsText("name"))
+                    .contains("taken");
+        }
+
+        await().atMost(PATIENCE).untilAsserted(() -> json("raft features --raise --broker-group g3"));
+        awaitAll();
+        json("topic undelete taken --replace");
+        assertThat(deleted("topic", "taken", "g3")).hasSize(1);
+    }
+
+    /** Each judges alone, so a message reaches neither without a user. */
+    @Test
+    @Order(3)
+    void allGroupsHaveTheSameUsersAndAnotherHomeCanTakeOver() throws Exception {
+        done("g2", "user", "create", "root", "--superuser", "--secret-from", secret.toString());
+        json("topic create here --broker-group g1");
+        json("topic create there --broker-group g2");
+
+        assertThat(done("g2", "cluster", "access", "on", "--yes").err()).isEmpty();
+
+        for (String topic : List.of("here", "there")) {
+            assertThat(run("produce " + topic + " -m a").err()).contains("it sends no access key");
+            done("g1", "produce", topic, "-m", "a", "--user", "root", "--user-secret-file", secret.toString());
+        }
+
+        // Nor does a new group let strangers in until it has copied that.
+        start(4);
+        await().atMost(PATIENCE)
+                .until(() -> run("topic create late --broker-group g4").code() == ExitCodes.OK);
+        assertThat(run("produce late -m a").err()).contains("it sends no access key");
+
+        kill("g1", "g2");
+        Run spread = run("g2", "topic", "spread", "there");
+        assertThat(spread.err()).contains("would miss messages");
+        assertThat(spread.code()).isEqualTo(ExitCodes.NOT_REACHABLE);
+        assertThat(run("1s", "g2", List.of("user", "create", "second")).code()).isEqualTo(ExitCodes.NOT_REACHABLE);
+
+        assertThat(run("10s", "g2", List.of("cluster", "home", "g2")).code()).isZero();
+        assertThat(run("10s", "g2", List.of("user", "create", "second")).code()).isZero();
+        assertThat(run("10s", "g2", List.of("user", "list")).out()).contains("root", "second");
+    }
+}

@@ -1,0 +1,182 @@
+package io.argosy.cli;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.broker.Broker;
+import io.argosy.broker.BrokerConfig;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.embedded.DevPorts;
+import io.argosy.namesrv.Namesrv;
+import io.argosy.raft.RaftConfig;
+import io.argosy.server.config.HostPort;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * For tests of one cluster that begins with two broker groups of one replica each. The tests of a class are its story,
+ * in order; each has topics of its own.
+ */
+@Timeout(180)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+abstract class GrowingCluster {
+
+    static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    Path folder = Path.of("");
+
+    final Map<String, Broker> brokers = new TreeMap<>();
+    private final Map<String, String> endpoints = new TreeMap<>();
+    private final DevPorts ports = TestPorts.free().alone();
+    Path secret = Path.of("");
+    private Namesrv namesrv;
+
+    @BeforeAll
+    void start(@TempDir Path temporary) throws Exception {
+        folder = temporary;
+        secret = LoneNamesrv.secret(folder);
+        namesrv = LoneNamesrv.start(ports, secret);
+        start(1);
+        start(2);
+        awaitAll();
+    }
+
+    /** Also one that was killed. */
+    final void start(int number) throws Exception {
+        String group = "g" + number;
+        var addresses = ports.ofGroup(number).addresses();
+        BrokerConfig one = BrokerConfig.local(
+                        1,
+                        addresses,
+                        new HostPort("127.0.0.1", 0),
+                        folder.resolve(group),
+                        secret,
+                        List.of(namesrv.registrationAddress()))
+                .withRaft(new BrokerConfig.Raft(
+                        RaftConfig.Timing.DEFAULT,
+                        RaftConfig.Limits.DEFAULT,
+                        new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 4 << 20, 1L << 30)));
+        Broker broker = Broker.start(one.withGroup(group), (exitCode, cause) -> {
+            throw new AssertionError(group + " failed", cause);
+        });
+        brokers.put(group, broker);
+        if (endpoints.put(group, broker.clientAddress().toString()) == null) {
+            broker.node().bootstrap().get(30, TimeUnit.SECONDS);
+        }
+    }
+
+    /** Until each group knows the leaders of all. */
+    final void awaitAll() {
+        brokers.forEach((group, broker) -> await().atMost(PATIENCE)
+                .ignoreExceptionsInstanceOf(ArgosyException.class)
+                .until(() -> broker.hasAllFeatures() && leadersKnownAt(group) == brokers.size()));
+    }
+
+    private long leadersKnownAt(String group) {
+        try (ArgosyClient client = client(group)) {
+            return client.describeCluster().groups().stream()
+                    .filter(each -> each.leaderId().isPresent())
+                    .count();
+        }
+    }
+
+    final ArgosyClient client(String group) {
+        return ArgosyClient.builder()
+                .endpoints(requireNonNull(endpoints.get(group)))
+                .requestTimeout(Duration.ofSeconds(20))
+                .build();
+    }
+
+    /** @param witness knows it when this returns */
+    final void kill(String group, String witness) {
+        requireNonNull(brokers.remove(group)).kill();
+        await().atMost(PATIENCE)
+                .ignoreExceptionsInstanceOf(ArgosyException.class)
+                .until(() -> leadersKnownAt(witness) == brokers.size());
+    }
+
+    @AfterAll
+    void stop() {
+        brokers.values().forEach(Broker::close);
+        namesrv.close();
+    }
+
+    /** @param group whose only replica is the access point */
+    final Run run(String group, String... command) {
+        return run("20s", group, Arrays.asList(command));
+    }
+
+    final Run run(String timeout, String group, List<String> command) {
+        List<String> all = new ArrayList<>(command);
+        all.addAll(List.of(
+                "-e", requireNonNull(endpoints.get(group)), "--secret-file", secret.toString(), "--timeout", timeout));
+        return Run.of(all.toArray(String[]::new));
+    }
+
+    final Run done(String group, String... command) {
+        Run run = run(group, command);
+        assertThat(run.code()).as(run.out() + run.err()).isZero();
+        return run;
+    }
+
+    /** With words that have no spaces, at g1. */
+    final Run run(String line) {
+        return run("g1", line.split(" ", -1));
+    }
+
+    final JsonNode json(String line) throws IOException {
+        return done("g1", (line + " -o json").split(" ", -1)).json();
+    }
+
+    final String text(String line, String field) throws IOException {
+        return json(line).get(field).asText();
+    }
+
+    final void fails(int code, String line, String words) {
+        Run run = run(line);
+        assertThat(run.err()).contains(words);
+        assertThat(run.code()).as(run.err()).isEqualTo(code);
+    }
+
+    /** Of each broker group that has the topic: the sum of a field of its queues, or without one their number. */
+    final Map<String, Long> ofQueues(String topic, String field) throws IOException {
+        Map<String, Long> sums = new TreeMap<>();
+        for (JsonNode queue : json("topic describe " + topic).get("queueList")) {
+            sums.merge(
+                    queue.get("brokerGroup").asText(),
+                    field.isEmpty() ? 1 : queue.get(field).asLong(),
+                    Long::sum);
+        }
+        return sums;
+    }
+
+    /** Their ids. */
+    final List<String> deleted(String kind, String name, String brokerGroup) throws IOException {
+        List<String> ids = new ArrayList<>();
+        for (JsonNode item :
+                json(kind + " list --deleted --broker-group " + brokerGroup).get("items")) {
+            if (item.get("name").asText().equals(name)) {
+                ids.add(item.get("id").asText());
+            }
+        }
+        return ids;
+    }
+}
