@@ -12,6 +12,11 @@ import io.argosy.proto.v1.DescribeClusterRequest;
 import io.argosy.proto.v1.DescribeClusterResponse;
 import io.argosy.proto.v1.GroupView;
 import io.argosy.proto.v1.ReplicaView;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.Permission;
+import io.argosy.proto.v2.QueryRouteRequest;
+import io.argosy.proto.v2.QueryRouteResponse;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.grpc.PeerEndpoints;
@@ -60,6 +65,7 @@ final class FilledCluster implements AutoCloseable {
         operators = guarded.addService(everyCall()).build().start();
         clients = NettyServerBuilder.forAddress(anyPort)
                 .addService(new Description())
+                .addService(new Routes())
                 .build()
                 .start();
     }
@@ -96,6 +102,23 @@ final class FilledCluster implements AutoCloseable {
                                     .setAdminAddress("127.0.0.1:" + operators.getPort())
                                     .setConnected(true)))
                     .build());
+            answers.onCompleted();
+        }
+    }
+
+    /** Each topic has its one queue at once: a command that creates a topic waits for that. */
+    private final class Routes extends MessagingServiceGrpc.MessagingServiceImplBase {
+        @Override
+        public void queryRoute(QueryRouteRequest request, StreamObserver<QueryRouteResponse> answers) {
+            QueryRouteResponse.Builder route = QueryRouteResponse.newBuilder();
+            route.getStatusBuilder().setCode(Code.OK);
+            route.addMessageQueuesBuilder()
+                    .setTopic(request.getTopic())
+                    .setPermission(Permission.READ_WRITE)
+                    .getBrokerBuilder()
+                    .setName("a")
+                    .setEndpoints(request.getEndpoints());
+            answers.onNext(route.build());
             answers.onCompleted();
         }
     }

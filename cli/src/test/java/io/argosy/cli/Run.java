@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.argosy.cli.connection.AtOnce;
 import io.argosy.embedded.DevCluster;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 
 /** One command, run in this process, and what it printed. */
 public record Run(int code, String out, String err) {
@@ -33,6 +35,11 @@ public record Run(int code, String out, String err) {
                 "--secret-file",
                 cluster.secretFile().toString()));
         return of(all.toArray(String[]::new));
+    }
+
+    /** For commands that each wait out a time; what they printed is in their order. */
+    public static List<Run> sideBySide(List<Supplier<Run>> commands) {
+        return AtOnce.ask(commands, Supplier::get).stream().map(Supplier::get).toList();
     }
 
     public JsonNode json() throws IOException {

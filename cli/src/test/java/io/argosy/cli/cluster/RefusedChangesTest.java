@@ -15,6 +15,7 @@ import io.argosy.cli.TestPorts;
 import io.argosy.cli.basics.CommandFailure;
 import io.argosy.cli.basics.ExitCodes;
 import io.argosy.cli.connection.AdminClient;
+import io.argosy.cli.connection.AtOnce;
 import io.argosy.cli.connection.CommonOptions;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.embedded.DevPorts;
@@ -34,6 +35,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -236,9 +238,9 @@ final class RefusedChangesTest {
                         "4"));
         // While it waits it says why, and then not again.
         await().atMost(PATIENCE).untilAsserted(() -> {
-            Run waited = run("promote", "--replica", "4", "--wait", "3s");
-            assertThat(waited.code()).isEqualTo(ExitCodes.REFUSED);
-            assertThat(waited.err())
+            Run promoted = run("promote", "--replica", "4", "--wait", "3s");
+            assertThat(promoted.code()).isEqualTo(ExitCodes.REFUSED);
+            assertThat(promoted.err())
                     .containsOnlyOnce(
                             "replica 4 does not answer the leader: start it, or mend the network between them")
                     .endsWith("argosy: time is up, and nothing has changed since" + System.lineSeparator());
@@ -281,32 +283,16 @@ final class RefusedChangesTest {
                         "transfer",
                         "--to",
                         "" + third));
-        refused(
-                "only 1 of the 2 voters that there would be answer, and nothing commits without 2: start the others, or"
-                        + " remove those that are gone first",
-                "remove",
-                "--replica",
-                "" + second);
-        // Nor is the leader removed, and it goes on leading.
+        // Nor is the leader removed, and it goes on leading. Each is tried for two seconds, so all are tried at once.
         long term = broker(leader).node().status().term();
-        refused(
-                "only 1 of the 2 voters that there would be answer, and nothing commits without 2: start the others, or"
-                        + " remove those that are gone first",
-                "remove",
-                "--replica",
-                "" + leader);
-        // Even if the command was told that another replica leads: the one that it asks first is then a follower.
-        Asking command = new Asking();
-        new CommandLine(command)
-                .setCaseInsensitiveEnumValuesAllowed(true)
-                .parseArgs("-e", endpoints(), "--secret-file", secret.toString(), "--timeout", "20s");
-        try (AdminClient asking = command.options.admin()) {
-            Group group = asking.groups().get(0);
-            Group stale = new Group(group.name(), group.uuid(), group.term(), Optional.of(second), group.replicas());
-            assertThatThrownBy(() -> GroupReplicas.remove(asking, stale, leader))
-                    .isInstanceOf(CommandFailure.class)
-                    .hasMessageStartingWith("only 1 of the 2 voters that there would be answer");
-        }
+        String tooFew = "only 1 of the 2 voters that there would be answer, and nothing commits without 2: start the"
+                + " others, or remove those that are gone first";
+        sideBySide(
+                () -> refused(tooFew, "remove", "--replica", "" + second),
+                () -> refused(tooFew, "remove", "--replica", "" + leader),
+                () -> assertThatThrownBy(() -> removeAskingAFollowerFirst(leader, second))
+                        .isInstanceOf(CommandFailure.class)
+                        .hasMessage(tooFew));
         assertThat(broker(leader).node().status().leading()).isTrue();
         assertThat(broker(leader).node().status().term()).isEqualTo(term);
 
@@ -334,24 +320,26 @@ final class RefusedChangesTest {
         Run whole = Run.of("cluster", "status", "-e", endpoints(), "--secret-file", secret.toString());
         assertThat(whole.code()).isEqualTo(ExitCodes.PARTIAL);
         assertThat(whole.out()).contains("!! group g1 has no leader: " + lost);
-        for (List<String> what : List.of(List.of("-m", "a"), List.of("--count", "2"))) {
-            List<String> produce = new ArrayList<>(List.of("produce", "t", "-e", endpoints(), "--timeout", "3s"));
-            produce.addAll(what);
-            Run unsent = Run.of(produce.toArray(String[]::new));
+        // Each uses all of its time.
+        List<Run> waited = Run.sideBySide(List.of(
+                () -> Run.of("produce", "t", "-e", endpoints(), "--timeout", "3s", "-m", "a"),
+                () -> Run.of("produce", "t", "-e", endpoints(), "--timeout", "3s", "--count", "2"),
+                () -> Run.of(
+                        "raft",
+                        "remove",
+                        "--replica",
+                        "" + second,
+                        "-e",
+                        endpoints(),
+                        "--secret-file",
+                        secret.toString(),
+                        "--timeout",
+                        "3s")));
+        for (Run unsent : waited.subList(0, 2)) {
             assertThat(unsent.code()).as(unsent.err()).isNotZero();
             assertThat(unsent.err()).contains("'argosy raft status'");
         }
-        Run leaderless = Run.of(
-                "raft",
-                "remove",
-                "--replica",
-                "" + second,
-                "-e",
-                endpoints(),
-                "--secret-file",
-                secret.toString(),
-                "--timeout",
-                "2s");
+        Run leaderless = waited.get(2);
         assertThat(leaderless.code()).isEqualTo(ExitCodes.NOT_REACHABLE);
         assertThat(leaderless.err()).isEqualTo("argosy: group g1 has no leader: " + lost);
 
@@ -378,6 +366,27 @@ final class RefusedChangesTest {
                 "remove",
                 "--replica",
                 "" + leader);
+    }
+
+    /** As a command does that was told that the follower leads. */
+    private void removeAskingAFollowerFirst(int leader, int follower) {
+        Asking command = new Asking();
+        new CommandLine(command)
+                .setCaseInsensitiveEnumValuesAllowed(true)
+                .parseArgs("-e", endpoints(), "--secret-file", secret.toString(), "--timeout", "20s");
+        try (AdminClient asking = command.options.admin()) {
+            Group group = asking.groups().get(0);
+            Group stale = new Group(group.name(), group.uuid(), group.term(), Optional.of(follower), group.replicas());
+            GroupReplicas.remove(asking, stale, leader);
+        }
+    }
+
+    private static void sideBySide(Runnable... checks) {
+        AtOnce.ask(List.of(checks), check -> {
+                    check.run();
+                    return check;
+                })
+                .forEach(Supplier::get);
     }
 
     /** A command that has only the options. */

@@ -10,6 +10,7 @@ import io.argosy.proto.v1.User;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -101,27 +102,31 @@ final class SharedSettingsTest {
         assertSecretsOfShop(2);
     }
 
+    /** Each command waits for a leader as long as it may, so they run side by side, each on a cluster of its own. */
     @Test
-    void anotherHomeTakesOverFromOneWithoutALeader() {
-        done("user", "create", "shop");
-        groups.group("a").loseLeaderForGood();
-        assertThat(groups.run("user", "create", "stock").err())
-                .contains("argosy cluster home GROUP")
-                .contains("should the change still take effect, the new secret key is ");
+    void aHomeWithoutALeaderTakesNoChangeAndAnotherOneTakesOverOrReplacesItsUsers() throws IOException {
+        try (SettingsGroups moving = new SettingsGroups(Files.createDirectory(folder.resolve("moving")), "a", "b");
+                SettingsGroups replacing =
+                        new SettingsGroups(Files.createDirectory(folder.resolve("replacing")), "a", "b")) {
+            for (SettingsGroups each : List.of(groups, moving, replacing)) {
+                assertThat(each.run("user", "create", "shop").code()).isZero();
+                each.group("a").loseLeaderForGood();
+            }
 
-        done("cluster", "home", "b");
+            List<Run> runs = Run.sideBySide(List.of(
+                    () -> groups.run("user", "create", "stock"),
+                    () -> moving.run("cluster", "home", "b"),
+                    () -> replacing.run("cluster", "home", "b", "--replace")));
 
-        assertThat(groups.group("b").home()).isEqualTo("b");
-    }
-
-    @Test
-    void usersAreReplacedAlthoughAGroupHasNoLeader() {
-        done("user", "create", "shop");
-        groups.group("a").loseLeaderForGood();
-
-        assertThat(done("cluster", "home", "b", "--replace").err()).contains("warning: broker group a may keep");
-
-        assertThat(groups.group("b").home()).isEqualTo("b");
+            assertThat(runs.get(0).err())
+                    .contains("argosy cluster home GROUP")
+                    .contains("should the change still take effect, the new secret key is ");
+            assertThat(runs.get(1).code()).as(runs.get(1).err()).isZero();
+            assertThat(moving.group("b").home()).isEqualTo("b");
+            assertThat(runs.get(2).code()).as(runs.get(2).err()).isZero();
+            assertThat(runs.get(2).err()).contains("warning: broker group a may keep");
+            assertThat(replacing.group("b").home()).isEqualTo("b");
+        }
     }
 
     @Test
