@@ -2,8 +2,6 @@ package io.argosy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import io.argosy.chaos.groups.GroupsRun;
 import io.argosy.chaos.run.ChaosRun;
 import java.io.ByteArrayOutputStream;
@@ -13,8 +11,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
@@ -31,10 +30,10 @@ class ChaosIT {
     @EnabledIfSystemProperty(
             named = "argosy.long",
             matches = "true",
-            disabledReason = "SKIPPED: each takes minutes; run them with scripts/chaos.sh, or scripts/verify.sh -Dargosy.long=true")
+            disabledReason =
+                    "SKIPPED: each takes minutes; run them with scripts/chaos.sh, or scripts/verify.sh -Dargosy.long=true")
     @ParameterizedTest
-    @ValueSource(
-            strings = {"S2", "S3", "S4", "S5", "S6", "S7", "S8", "S9", "S10", "S11", "S12", "S13", "S14", "S15"})
+    @ValueSource(strings = {"S2", "S3", "S4", "S5", "S6", "S7", "S8", "S9", "S10", "S11", "S12", "S13", "S14", "S15"})
     void noPromiseIsBroken(String scenario) throws IOException {
         Path folder = Path.of(TestCluster.required("argosy.work")).resolve("chaos");
         Folders.delete(folder);

@@ -4,18 +4,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import org.junit.jupiter.api.io.TempDir;
-import java.util.function.Consumer;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.io.IOException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
 import org.apache.rocketmq.client.apis.consumer.PushConsumer;
@@ -26,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Unmodified official clients fail on everything for five minutes, and the leader is killed meanwhile. */
 @Timeout(900)
@@ -170,7 +170,8 @@ class DatabaseAwayIT {
                 shop.repaired.toString());
         try {
             new Thread(() -> consumers.inputReader(UTF_8).lines().forEach(shop::hear), "python").start();
-            shop.waitsWhoeverLeadsAndMakesNoDeadLetter(until -> await().atMost(PATIENCE).until(until));
+            shop.waitsWhoeverLeadsAndMakesNoDeadLetter(
+                    until -> await().atMost(PATIENCE).until(until));
         } finally {
             // By its handle, which leaves the stream to its reader.
             consumers.toHandle().destroyForcibly();

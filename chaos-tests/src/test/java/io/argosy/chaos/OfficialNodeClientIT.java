@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.client.ArgosyClient;
@@ -19,6 +18,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The unmodified Node.js client, installed by npm; skipped, visibly, where Node.js is not there. */
@@ -63,7 +63,8 @@ class OfficialNodeClientIT {
     @EnabledIfSystemProperty(
             named = "argosy.long",
             matches = "true",
-            disabledReason = "SKIPPED: the judge holds these promises (J16, J17, J19); run it with scripts/verify.sh -Dargosy.long=true")
+            disabledReason =
+                    "SKIPPED: the judge holds these promises (J16, J17, J19); run it with scripts/verify.sh -Dargosy.long=true")
     void nodeClientsFiltersFailuresAndSeeksHoldThroughAFailover() throws Exception {
         Set<String> wanted = new TreeSet<>();
         for (String group : List.of("node-pushed", "node-simple-2")) {

@@ -93,7 +93,10 @@ final class PythonClient {
     private boolean ends(int secondsMax, List<String> command) throws InterruptedException {
         Process process;
         try {
-            process = builder(command).redirectErrorStream(true).redirectOutput(out().toFile()).start();
+            process = builder(command)
+                    .redirectErrorStream(true)
+                    .redirectOutput(out().toFile())
+                    .start();
         } catch (IOException notInstalled) {
             return false;
         }

@@ -76,7 +76,8 @@ final class ConsumerCalls {
     /** All that servers need of a message that was received: its body may go. */
     record Handle(Place place, String messageId, String receiptHandle) {
         static Handle of(ReceivedMessage message) {
-            return new Handle(new Place(message.topic(), message.queue().group()), message.messageId(), message.receiptHandle());
+            return new Handle(
+                    new Place(message.topic(), message.queue().group()), message.messageId(), message.receiptHandle());
         }
     }
 

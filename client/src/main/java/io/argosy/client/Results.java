@@ -1,7 +1,7 @@
 package io.argosy.client;
 
-import io.argosy.client.ConsumerCalls.Place;
 import io.argosy.client.ConsumerCalls.Handle;
+import io.argosy.client.ConsumerCalls.Place;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.ClusterLink;
 import io.argosy.client.internal.StatusCodes;
@@ -119,7 +119,10 @@ final class Results {
     private CompletableFuture<?> acknowledge(List<Handle> batch) {
         return calls.ack(batch).thenAccept(answer -> {
             if (!StatusCodes.isSuccess(answer.getStatus().getCode())) {
-                throw StatusCodes.failure(answer.getStatus(), "acknowledging messages of topic " + batch.get(0).place().topic());
+                throw StatusCodes.failure(
+                        answer.getStatus(),
+                        "acknowledging messages of topic "
+                                + batch.get(0).place().topic());
             }
         });
     }

@@ -277,7 +277,6 @@ public final class SimpleConsumer implements AutoCloseable {
         return choice.get(Math.floorMod(rotor.getAndIncrement(), choice.size()));
     }
 
-
     /** @param groups in how many broker groups the topic lies */
     private record Turn(Place place, int groups) {}
 

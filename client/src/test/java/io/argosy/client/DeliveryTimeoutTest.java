@@ -4,18 +4,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.client.sim.SimulatedGroup;
-import io.argosy.proto.v2.Code;
-import org.junit.jupiter.params.provider.CsvSource;
 import io.argosy.client.internal.Surroundings;
 import io.argosy.client.sim.SimulatedCluster;
+import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.client.sim.SimulatedHost;
 import io.argosy.client.sim.SimulatedNetwork;
 import io.argosy.client.sim.VirtualTime;
+import io.argosy.proto.v2.Code;
 import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What becomes of messages that get no answer, in virtual time. */
@@ -32,7 +32,8 @@ final class DeliveryTimeoutTest {
     @ValueSource(booleans = {false, true})
     void oneUnderWayHasAnUnknownOutcomeAndOneThatWaitedIsNotSentAnyMore(boolean ordered) {
         SimulatedHost replica = cluster.group("g1", 1).hosts().get(0);
-        Producer producer = connect().producer()
+        Producer producer = connect()
+                .producer()
                 .buffer(1 << 20, Duration.ZERO)
                 .deliveryTimeout(DELIVERY)
                 .build();

@@ -545,7 +545,8 @@ final class ReceiveCall implements LiveTerm.Waiter {
             undo(opened, slice, from, to);
         } else if (from < to) {
             opened.subscription.held.doubt(
-                    new Slice(slice.queue(), from, (int) (to - from), slice.lease()), consuming.parts().clock().millis());
+                    new Slice(slice.queue(), from, (int) (to - from), slice.lease()),
+                    consuming.parts().clock().millis());
         }
     }
 

@@ -34,9 +34,11 @@ public final class UnknownOutcome {
     private static Status told(Status status) {
         return switch (status.getCode()) {
             case OK, MULTIPLE_RESULTS, PROXY_TIMEOUT -> status;
-            default -> Statuses.of(
-                    Code.PROXY_TIMEOUT,
-                    "the leader was lost on the way, the message may be stored; the next one said " + status.getCode() + ": " + status.getMessage());
+            default ->
+                Statuses.of(
+                        Code.PROXY_TIMEOUT,
+                        "the leader was lost on the way, the message may be stored; the next one said "
+                                + status.getCode() + ": " + status.getMessage());
         };
     }
 }

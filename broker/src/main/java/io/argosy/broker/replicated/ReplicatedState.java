@@ -1,7 +1,7 @@
 package io.argosy.broker.replicated;
 
-import io.argosy.broker.feature.Feature;
 import io.argosy.broker.audit.ChangeLog;
+import io.argosy.broker.feature.Feature;
 import io.argosy.broker.feature.FeatureLevel;
 import io.argosy.broker.group.AppliedProgress;
 import io.argosy.broker.queue.CompactApplier;

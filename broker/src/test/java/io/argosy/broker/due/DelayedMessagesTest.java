@@ -687,7 +687,8 @@ class DelayedMessagesTest implements Leadership {
         handle("a", -1);
         handle("b", -1);
 
-        assertThat(RecallHandle.decode(handle("b", 5000)).orElseThrow().ticket()).isZero();
+        assertThat(RecallHandle.decode(handle("b", 5000)).orElseThrow().ticket())
+                .isZero();
         assertThat(recall(handle("b", 5000)).getStatus().getCode()).isEqualTo(Code.NOT_FOUND);
         pass(60_000);
         assertThat(delivered()).containsExactly("a", "b");

@@ -19,8 +19,10 @@ final class UnknownOutcomeTest {
     void noRefusalOfARepetitionSaysThatNothingWasStored(Code code) throws InvalidProtocolBufferException {
         SendMessageResponse answer = SendMessageResponse.newBuilder()
                 .setStatus(Status.newBuilder().setCode(Code.MULTIPLE_RESULTS))
-                .addEntries(SendResultEntry.newBuilder().setStatus(Status.newBuilder().setCode(Code.OK)))
-                .addEntries(SendResultEntry.newBuilder().setStatus(Status.newBuilder().setCode(code).setMessage("why")))
+                .addEntries(SendResultEntry.newBuilder()
+                        .setStatus(Status.newBuilder().setCode(Code.OK)))
+                .addEntries(SendResultEntry.newBuilder()
+                        .setStatus(Status.newBuilder().setCode(code).setMessage("why")))
                 .build();
 
         SendMessageResponse told = SendMessageResponse.parseFrom(UnknownOutcome.of(answer.toByteString()));

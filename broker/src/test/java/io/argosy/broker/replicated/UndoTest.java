@@ -2,8 +2,6 @@ package io.argosy.broker.replicated;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.command.Command;
 import io.argosy.broker.command.ConfigureBrokerGroup;
@@ -61,6 +59,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Deletions and shorter retentions that are taken back, on the state machine. */
 final class UndoTest {

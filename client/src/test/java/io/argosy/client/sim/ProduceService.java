@@ -1,6 +1,5 @@
 package io.argosy.client.sim;
 
-import java.util.Optional;
 import io.argosy.client.sim.SimulatedHost.Incoming;
 import io.argosy.client.sim.SimulatedHost.Outgoing;
 import io.argosy.proto.v1.ProduceOutcome;
@@ -12,6 +11,7 @@ import io.grpc.Status;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** A producer's stream, as a broker serves it. */
 final class ProduceService implements Incoming<BatchIn> {

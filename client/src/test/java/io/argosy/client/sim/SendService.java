@@ -1,6 +1,5 @@
 package io.argosy.client.sim;
 
-import java.util.Optional;
 import com.google.protobuf.UnknownFieldSet;
 import io.argosy.client.sim.SimulatedHost.Incoming;
 import io.argosy.client.sim.SimulatedHost.Outgoing;
@@ -11,6 +10,7 @@ import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.wire.batch.GroupQueues;
 import io.grpc.Status;
+import java.util.Optional;
 
 /** SendMessage, as a broker serves it: what goes to one queue is stored together or not at all. */
 final class SendService implements Incoming<SendMessageRequest> {

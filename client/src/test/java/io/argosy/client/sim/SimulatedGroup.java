@@ -1,7 +1,5 @@
 package io.argosy.client.sim;
 
-import java.util.ArrayDeque;
-import java.util.Deque;
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.ClusterGrpc;
 import io.argosy.proto.v1.DescribeClusterResponse;
@@ -13,7 +11,9 @@ import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.NotifyClientTerminationResponse;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.wire.bulk.BulkMethods;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 

@@ -165,7 +165,8 @@ class SnapshotTakeoverTest {
         commit(leader, "after the snapshot");
         stepUntil("the deposed leader has caught up", () -> deposed.appliedIndex() == leader.appliedIndex());
         assertThat(deposed.replica.log().readBlocking(snapshotIndex + 1, SEGMENT_BYTES))
-                .extracting(entry -> StandardCharsets.UTF_8.decode(entry.payload()).toString())
+                .extracting(
+                        entry -> StandardCharsets.UTF_8.decode(entry.payload()).toString())
                 .containsExactly("after the snapshot");
     }
 
