@@ -79,16 +79,26 @@ final class LocalCluster implements AutoCloseable {
                 .build();
     }
 
-    /** Starts everything and creates the group. */
+    /**
+     * Starts everything, creates the group and waits for its feature level. That rises a moment after the first election,
+     * and until then the group refuses what needs it.
+     */
     static LocalCluster start(Path folder, int replicas) throws Exception {
         return start(folder, replicas, RaftConfig.Limits.DEFAULT);
     }
 
     static LocalCluster start(Path folder, int replicas, RaftConfig.Limits limits) throws Exception {
-        return create(folder, replicas, limits, SMALL_SEGMENTS, new FileSystemDisk());
+        LocalCluster cluster = create(folder, replicas, limits, SMALL_SEGMENTS, new FileSystemDisk());
+        try {
+            await().atMost(PATIENCE).until(() -> cluster.brokers.values().stream().allMatch(Broker::hasAllFeatures));
+            return cluster;
+        } catch (RuntimeException e) {
+            cluster.close();
+            throw e;
+        }
     }
 
-    /** As {@link #start(Path, int)}, with other settings and on another disk. */
+    /** As {@link #start(Path, int)}, with other settings, on another disk, and at whatever feature level. */
     static LocalCluster create(
             Path folder, int replicas, RaftConfig.Limits limits, RaftConfig.Storage storage, Disk disk)
             throws Exception {
