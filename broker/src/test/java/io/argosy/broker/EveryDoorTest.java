@@ -1,5 +1,9 @@
 package io.argosy.broker;
 
+import java.util.stream.Stream;
+import java.nio.file.FileSystems;
+import java.nio.file.FileSystem;
+import java.nio.file.Files;
 import static io.argosy.broker.ClientRequests.GROUP;
 import static io.argosy.broker.ClientRequests.QUEUE;
 import static io.argosy.broker.ClientRequests.TOPIC;
@@ -12,7 +16,6 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.argosy.broker.due.RecallHandle;
 import io.argosy.broker.feature.Feature;
 import io.argosy.proto.v1.AccessMode;
@@ -538,24 +541,29 @@ class EveryDoorTest {
     }
 
     /** Of all services that there are. */
-    static List<ServiceDescriptor> services() {
-        return new ClassFileImporter()
-                .withImportOption(location -> location.contains("Grpc")).importPackages("io.argosy.proto").stream()
-                        .filter(type -> type.getSimpleName().endsWith("Grpc"))
-                        .map(type -> {
-                            try {
-                                return (ServiceDescriptor) type.reflect()
-                                        .getMethod("getServiceDescriptor")
-                                        .invoke(null);
-                            } catch (ReflectiveOperationException e) {
-                                throw new LinkageError(e.getMessage(), e);
-                            }
-                        })
-                        .toList();
+    static List<ServiceDescriptor> services() throws Exception {
+        Path protos = Path.of(AdminGrpc.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+        if (Files.isDirectory(protos)) {
+            return servicesBelow(protos);
+        }
+        try (FileSystem jar = FileSystems.newFileSystem(protos)) {
+            return servicesBelow(jar.getPath("/"));
+        }
+    }
+
+    private static List<ServiceDescriptor> servicesBelow(Path root) throws Exception {
+        List<ServiceDescriptor> services = new ArrayList<>();
+        try (Stream<Path> files = Files.walk(root)) {
+            for (Path file : files.filter(each -> each.toString().endsWith("Grpc.class")).sorted().toList()) {
+                String name = root.relativize(file).toString().replace(".class", "").replace('/', '.');
+                services.add((ServiceDescriptor) Class.forName(name).getMethod("getServiceDescriptor").invoke(null));
+            }
+        }
+        return services;
     }
 
     @Test
-    void eachCallerGetsWhatWasGrantedToItAndNoMore() {
+    void eachCallerGetsWhatWasGrantedToItAndNoMore() throws Exception {
         Map<String, Row> rows = rows();
         int leader = cluster.awaitLeader();
         List<ManagedChannel> brokers = List.of(

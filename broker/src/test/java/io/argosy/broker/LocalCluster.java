@@ -175,7 +175,17 @@ final class LocalCluster implements AutoCloseable {
                         dataFolder(folder, id),
                         secretFile,
                         List.of(namesrv.registrationAddress()))
-                .withRaft(new BrokerConfig.Raft(CALM, limits, storage));
+                .withRaft(new BrokerConfig.Raft(timing(), limits, storage));
+    }
+
+    /** A replica that is alone cannot lose the lead, so it need not wait long for its election. */
+    private RaftConfig.Timing timing() {
+        return addresses.size() == 1 ? RaftConfig.Timing.DEFAULT : CALM;
+    }
+
+    /** So much time has passed for messages, leases and transactions. */
+    void pass(Duration time) {
+        brokers.values().forEach(broker -> broker.pass(time));
     }
 
     static Path dataFolder(Path folder, int id) {

@@ -95,7 +95,7 @@ final class OfficialOrders {
                 .setAwaitDuration(Duration.ofSeconds(1))
                 .setSubscriptionExpressions(Map.of(TOPIC, FilterExpression.SUB_ALL))
                 .build()) {
-            await().atMost(PATIENCE).until(() -> {
+            await().atMost(PATIENCE).pollInterval(Duration.ofMillis(1)).until(() -> {
                 for (MessageView message : consumer.receive(16, Duration.ofSeconds(30))) {
                     texts.add(StandardCharsets.UTF_8.decode(message.getBody()).toString());
                     consumer.ack(message);

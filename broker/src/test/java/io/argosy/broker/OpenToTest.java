@@ -146,7 +146,7 @@ final class OpenToTest {
     }
 
     @Test
-    void everyDoorAsksOnlyClientsElsewhereForAUser() {
+    void everyDoorAsksOnlyClientsElsewhereForAUser() throws Exception {
         List<MethodDescriptor<?, ?>> doors = EveryDoorTest.services().stream()
                 .flatMap(service -> service.getMethods().stream())
                 .filter(method -> Optional.ofNullable(rows.get(method.getFullMethodName()))

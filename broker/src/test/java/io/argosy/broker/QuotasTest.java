@@ -1,5 +1,7 @@
 package io.argosy.broker;
 
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.Execution;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -31,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Users with quotas, and others beside them, in one cluster. */
+/** Users with quotas, and others beside them, in one cluster. Each test has a user of its own to hold back. */
 @Timeout(180)
 class QuotasTest {
 
@@ -64,6 +66,11 @@ class QuotasTest {
             settings.addUsers(user.setSuperuser(true).addSecrets(keeper.seal(SECRET.getBytes(UTF_8), random)));
         }
         new SharedTable(cluster, 1).replace(settings.build());
+        // The first official client in a JVM is slow, so a patient one begins.
+        OfficialOrders quiet = new OfficialOrders(cluster.endpoints(), "quiet", SECRET);
+        try (Producer producer = quiet.producer()) {
+            quiet.send(producer, 0, 1);
+        }
     }
 
     @AfterAll
@@ -92,10 +99,10 @@ class QuotasTest {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void aNoisyUserIsHeldBackAndAQuietOneIsNot() throws Exception {
         OfficialOrders noisy = new OfficialOrders(cluster.endpoints(), "noisy", SECRET, USUAL_TIMEOUT);
         OfficialOrders quiet = new OfficialOrders(cluster.endpoints(), "quiet", SECRET);
-        // The patient one begins: the first client in a JVM is slow.
         try (Producer few = quiet.producer();
                 Producer many = noisy.producer()) {
             List<CompletableFuture<?>> flood = new ArrayList<>();
@@ -117,6 +124,7 @@ class QuotasTest {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void streamsAreSlowedAndLoseNothing() throws Exception {
         try (ArgosyClient client = client("streams");
                 io.argosy.client.Producer producer = client.producer().build();
@@ -146,6 +154,7 @@ class QuotasTest {
 
     /** A client takes a server for dead that leaves a batch without any answer for three seconds. */
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void batchesThatWaitLongAreAnsweredThatTheyMustComeAgain() throws Exception {
         sendToManyTopics("quiet"); // It makes them.
         sendToManyTopics("eager");
@@ -166,9 +175,11 @@ class QuotasTest {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void aUserHasSoManyConnectionsAndIsToldSo() throws Exception {
         OfficialOrders narrow = new OfficialOrders(cluster.endpoints(), "narrow", SECRET, USUAL_TIMEOUT);
-        try (Producer first = narrow.producer()) {
+        OfficialOrders patient = new OfficialOrders(cluster.endpoints(), "narrow", SECRET);
+        try (Producer first = patient.producer()) {
             narrow.send(first, 0, 1);
             try (Producer second = narrow.producer()) {
                 assertThatThrownBy(() -> narrow.send(second, 1, 2))
@@ -176,7 +187,7 @@ class QuotasTest {
             }
             narrow.send(first, 2, 3);
         }
-        try (Producer third = narrow.producer()) {
+        try (Producer third = patient.producer()) {
             await().atMost(PATIENCE).ignoreExceptions().until(() -> {
                 narrow.send(third, 3, 4);
                 return true;

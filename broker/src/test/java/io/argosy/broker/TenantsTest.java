@@ -1,5 +1,9 @@
 package io.argosy.broker;
 
+import java.util.concurrent.Future;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ExecutorService;
+import io.argosy.broker.due.OrphanChecks;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -160,6 +164,7 @@ class TenantsTest {
             for (Closeable client : running) {
                 client.close();
             }
+            running.clear();
         }
     }
 
@@ -196,6 +201,7 @@ class TenantsTest {
                 createGroup(tenant.namespace + "%billing");
                 tenant.run();
             }
+            cluster.pass(Duration.ofMillis(OrphanChecks.FIRST_MILLIS));
             for (Tenant tenant : tenants) {
                 await().atMost(PATIENCE).until(() -> tenant.got.size() >= 7);
                 String of = " of " + tenant.namespace;
@@ -225,6 +231,26 @@ class TenantsTest {
                     .isEqualTo("shop%orders");
             assertThatThrownBy(() -> shop.receive("audit", "t".repeat(123)))
                     .hasStackTraceContaining("128 characters with its namespace");
+            closeSideBySide(tenants);
+        }
+    }
+
+    /** A push consumer takes several seconds to close. */
+    private static void closeSideBySide(List<Tenant> tenants) throws Exception {
+        ExecutorService threads = Executors.newCachedThreadPool();
+        try {
+            List<Future<Tenant>> closed = new ArrayList<>();
+            for (Tenant tenant : tenants) {
+                closed.add(threads.submit(() -> {
+                    tenant.close();
+                    return tenant;
+                }));
+            }
+            for (Future<Tenant> each : closed) {
+                each.get();
+            }
+        } finally {
+            threads.shutdownNow();
         }
     }
 

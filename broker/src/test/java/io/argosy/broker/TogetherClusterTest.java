@@ -50,14 +50,6 @@ final class TogetherClusterTest {
             }
             producer.flush();
 
-            // A group is at its feature level a moment after its birth, though it has topics by then.
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(30))
-                    .ignoreExceptionsInstanceOf(ArgosyException.Refused.class)
-                    .until(() -> !producer.together()
-                            .add(message("begun", "now"))
-                            .send()
-                            .isEmpty());
             List<Future<?>> working = new ArrayList<>();
             for (int i = 0; i < WORKERS; i++) {
                 working.add(workers.submit(() -> process(client, producer)));
@@ -71,8 +63,9 @@ final class TogetherClusterTest {
 
             List<String> expected =
                     IntStream.range(0, ORDERS).mapToObj(Integer::toString).toList();
-            assertThat(read(client, "bills")).containsExactlyInAnyOrderElementsOf(expected);
+            Future<List<String>> bills = workers.submit(() -> read(client, "bills"));
             assertThat(read(client, "parcels")).containsExactlyInAnyOrderElementsOf(expected);
+            assertThat(bills.get()).containsExactlyInAnyOrderElementsOf(expected);
         } finally {
             workers.shutdownNow();
         }
@@ -85,7 +78,7 @@ final class TogetherClusterTest {
     private void process(ArgosyClient client, Producer producer) {
         try (SimpleConsumer consumer = client.simpleConsumer("billing")
                 .subscribe("orders")
-                .awaitDuration(Duration.ofSeconds(2))
+                .awaitDuration(Duration.ofSeconds(1))
                 .build()) {
             while (done.size() < ORDERS) {
                 for (ReceivedMessage order : consumer.receive(8, HELD)) {
@@ -111,7 +104,8 @@ final class TogetherClusterTest {
         try (PullConsumer reader = client.pullConsumer("reader").build()) {
             reader.assignTopic(topic);
             // An empty poll is the end only once all are there; it shows that none is there twice.
-            Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> {
+            // A poll may bring a single message, so the next one follows at once.
+            Awaitility.await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(1)).until(() -> {
                 List<ReceivedMessage> some = reader.poll(Duration.ofSeconds(2));
                 some.forEach(message -> bodies.add(new String(message.body(), UTF_8)));
                 return some.isEmpty() && bodies.size() >= ORDERS;

@@ -61,7 +61,7 @@ final class TopicInTwoGroupsTest {
         ReplicaAddresses addresses = LocalCluster.freeAddresses();
         other = cluster.startGroup("g2", addresses);
         admins = List.of(cluster.config(1).listen().admin(), addresses.admin());
-        await().atMost(PATIENCE).until(() -> cluster.broker(1).hasAllFeatures() && other.hasAllFeatures());
+        await().atMost(PATIENCE).until(other::hasAllFeatures);
         for (HostPort admin : admins) {
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(cluster.admin(admin)
@@ -121,7 +121,7 @@ final class TopicInTwoGroupsTest {
         received.addAll(receive(accessPoints.get(0), expected.size() / 3));
         received.addAll(receive(accessPoints.get(1), expected.size() / 3));
         received.addAll(receive(accessPoints.get(2), expected.size() - received.size()));
-        assertThat(receive(accessPoints.get(1), 0)).isEmpty();
+        assertThat(whatIsLeft(accessPoints.get(1))).isEmpty();
 
         assertThat(received).doesNotHaveDuplicates();
         assertThat(new TreeSet<>(received)).isEqualTo(expected);
@@ -214,16 +214,30 @@ final class TopicInTwoGroupsTest {
         return committed;
     }
 
-    /** Until there are so many; for 0 whatever comes within a few answers. */
-    private List<String> receive(String accessPoint, int count) throws Exception {
-        List<String> texts = new ArrayList<>();
-        int[] answers = new int[1];
-        try (SimpleConsumer consumer = provider.newSimpleConsumerBuilder()
+    private SimpleConsumer reader(String accessPoint) throws Exception {
+        return provider.newSimpleConsumerBuilder()
                 .setClientConfiguration(configuration(accessPoint))
                 .setConsumerGroup("readers")
                 .setAwaitDuration(Duration.ofSeconds(1))
                 .setSubscriptionExpressions(Map.of(TOPIC, FilterExpression.SUB_ALL))
-                .build()) {
+                .build();
+    }
+
+    /** The client asks one queue after the other: so many calls reach all of them. */
+    private List<MessageView> whatIsLeft(String accessPoint) throws Exception {
+        try (SimpleConsumer consumer = reader(accessPoint)) {
+            List<CompletableFuture<List<MessageView>>> answers = new ArrayList<>();
+            for (int i = 0; i < 6; i++) {
+                answers.add(consumer.receiveAsync(32, Duration.ofSeconds(60)));
+            }
+            return answers.stream().flatMap(answer -> answer.join().stream()).toList();
+        }
+    }
+
+    /** Until there are so many. */
+    private List<String> receive(String accessPoint, int count) throws Exception {
+        List<String> texts = new ArrayList<>();
+        try (SimpleConsumer consumer = reader(accessPoint)) {
             await().atMost(PATIENCE).pollInterval(Duration.ofMillis(1)).until(() -> {
                 List<CompletableFuture<Void>> acknowledged = new ArrayList<>();
                 for (MessageView message : consumer.receive(32, Duration.ofSeconds(60))) {
@@ -231,8 +245,7 @@ final class TopicInTwoGroupsTest {
                     acknowledged.add(consumer.ackAsync(message));
                 }
                 acknowledged.forEach(CompletableFuture::join);
-                answers[0]++;
-                return texts.size() >= count && (count > 0 || answers[0] == 6);
+                return texts.size() >= count;
             });
         }
         return texts;

@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import io.argosy.broker.due.OrphanChecks;
 import static io.argosy.broker.ClientRequests.GROUP;
 import static io.argosy.broker.ClientRequests.QUEUE;
 import static io.argosy.broker.ClientRequests.TOPIC;
@@ -147,11 +148,6 @@ class TwoUsersTest {
                 .addGrants(grant(READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "topic:orders"))
                 .addGrants(grant(READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:readers"))
                 .addGrants(grant(READER, GrantedAction.GRANTED_ACTION_MANAGE, "group:readers"));
-        await().atMost(PATIENCE)
-                .until(() -> cluster.admin(1)
-                                .describeReplica(DescribeReplicaRequest.getDefaultInstance())
-                                .getFeatureLevelInForce()
-                        == Feature.LEVEL_KNOWN);
         new SharedTable(cluster, 1).replace(settings.build());
         broker = channel(cluster.broker(1).clientAddress());
         nameServer = channel(cluster.namesrv().clientAddress());
@@ -334,6 +330,7 @@ class TwoUsersTest {
         assertThat(whatIsAnsweredOtherwise()).isEmpty();
 
         // The question comes, and to the shop.
+        cluster.pass(Duration.ofMillis(OrphanChecks.FIRST_MILLIS));
         await().atMost(PATIENCE).until(ofShop.get(2)::wasAsked);
         assertThat(ofNeighbour.wasAsked()).isFalse();
         assertThat(ofPartner)

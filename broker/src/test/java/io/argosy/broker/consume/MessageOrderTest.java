@@ -1,5 +1,6 @@
 package io.argosy.broker.consume;
 
+import java.util.stream.IntStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -29,7 +30,7 @@ import java.util.OptionalInt;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Messages of a message group come one after the other, with every leader and after every failure. */
 class MessageOrderTest extends ConsumersOfAGroup {
@@ -202,9 +203,15 @@ class MessageOrderTest extends ConsumersOfAGroup {
         assertThat(receive(false).receiveCode()).isEqualTo(Code.FORBIDDEN);
     }
 
+    /** Four of sixteen, others with each commit; all in the long run. */
+    static IntStream seeds() {
+        long quarter = Math.floorMod(Long.getLong("argosy.firstSeed", 1), 4);
+        return IntStream.rangeClosed(1, 16).filter(seed -> Boolean.getBoolean("argosy.long") || seed % 4 == quarter);
+    }
+
     /** Consumers that work, fail, die and come back; messages all the while; leaders that die. */
     @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16})
+    @MethodSource("seeds")
     void nothingOvertakes(int seed) {
         Random random = new Random(seed);
         createTopic(1 + random.nextInt(3));

@@ -1,5 +1,7 @@
 package io.argosy.broker.rpc;
 
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.Execution;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -83,6 +85,7 @@ class AskedProducersTest {
     /** As fast as it takes them: there may be tens of thousands after an outage, and each is due again every 30 s. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
+    @Execution(ExecutionMode.CONCURRENT)
     void aProducerGetsAllQuestionsWhereverItIsConnected(int replica) throws Exception {
         ToyGroup group = new ToyGroup(RelayLimits.DEFAULT);
         ToyClient client = new ToyClient(group.replica(replica).plane.port(), "producer");
@@ -102,6 +105,7 @@ class AskedProducersTest {
 
     /** Its other calls follow the leader: where its stream ends, nothing else may be heard of it for minutes. */
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void aProducerIsAskedForAsLongAsItsStreamIsOpen() throws Exception {
         ToyGroup group = new ToyGroup(RelayLimits.DEFAULT);
         ToyReplica follower = group.replica(2);

@@ -1,5 +1,7 @@
 package io.argosy.broker.rpc;
 
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.Execution;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -292,6 +294,7 @@ final class ClientPlaneServerTest {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void closingConsumerThatStopsAskingForItsQueuesGetsItsAnswers() throws Exception {
         group.elect(2);
         group.replica(2).mood(ToyReplica.Mood.STALL);
