@@ -10,11 +10,6 @@
   <name>Argosy :: broker</name>
   <description>The replicated state machine and the services on it</description>
 
-  <properties>
-    <!-- Simulations run long enough for the second compiler. -->
-    <argLine>-XX:+UseSerialGC</argLine>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.argosy</groupId>
@@ -96,7 +91,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <forkCount>2</forkCount>
+          <forkCount>3</forkCount>
         </configuration>
       </plugin>
     </plugins>

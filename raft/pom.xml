@@ -10,11 +10,6 @@
   <name>Argosy :: raft</name>
   <description>Consensus over opaque entries: core, log, hard state, transport, node</description>
 
-  <properties>
-    <!-- Simulations run long enough for the second compiler. -->
-    <argLine>-XX:+UseSerialGC</argLine>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.argosy</groupId>
@@ -60,7 +55,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <forkCount>2</forkCount>
+          <forkCount>3</forkCount>
         </configuration>
       </plugin>
       <!-- The simulator, for the broker's tests. -->

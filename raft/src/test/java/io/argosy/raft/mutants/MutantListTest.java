@@ -74,11 +74,7 @@ class MutantListTest {
         }
 
         private static void compile(Map<String, String> sources) {
-            try {
-                assertThat(MutatedClasses.of("io.argosy.raft.", sources)).isNotNull();
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
+            assertThat(MutatedClasses.of("io.argosy.raft.", sources)).isNotNull();
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.argosy.raft.mutants;
 
+import java.util.concurrent.ConcurrentHashMap;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,6 +24,12 @@ import org.jspecify.annotations.Nullable;
 /** Loads all classes of a module again, tests included, with one source compiled from changed text. */
 public final class MutatedClasses extends ClassLoader {
 
+    /** One for all mutants: to open the class path takes longer than to compile a source. */
+    private static final JavaFileManager CLASS_PATH = classPath();
+
+    /** The classes as they are, by their names. */
+    private static final Map<String, byte[]> SOUND = new ConcurrentHashMap<>();
+
     private final String ours;
     private final Map<String, byte[]> compiled;
 
@@ -36,33 +43,37 @@ public final class MutatedClasses extends ClassLoader {
      * @param ours what the names of the module's classes begin with
      * @throws IllegalStateException if the text does not compile
      */
-    public static MutatedClasses of(String ours, String className, String source) throws IOException {
+    public static MutatedClasses of(String ours, String className, String source) {
         return of(ours, Map.of(className, source));
     }
 
     /** With several sources changed; by the names of their classes. */
-    static MutatedClasses of(String ours, Map<String, String> sources) throws IOException {
+    static synchronized MutatedClasses of(String ours, Map<String, String> sources) {
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
         Map<String, ByteArrayOutputStream> outputs = new TreeMap<>();
         List<JavaFileObject> units = new ArrayList<>();
         sources.forEach((className, source) -> units.add(unit(className, source)));
         StringBuilder errors = new StringBuilder();
-        try (JavaFileManager files = new Memory(compiler.getStandardFileManager(null, null, null), outputs)) {
             boolean fine = compiler.getTask(
                             null,
-                            files,
+                            new Memory(CLASS_PATH, outputs),
                             problem -> errors.append(problem).append('\n'),
-                            List.of("-nowarn", "-proc:none", "-classpath", System.getProperty("java.class.path")),
+                            List.of("-nowarn", "-proc:none"),
                             null,
                             units)
                     .call();
             if (!fine) {
                 throw new IllegalStateException("these mutants do not compile:\n" + errors);
             }
-        }
         Map<String, byte[]> compiled = new TreeMap<>();
         outputs.forEach((name, bytes) -> compiled.put(name, bytes.toByteArray()));
         return new MutatedClasses(ours, compiled);
+    }
+
+    private static JavaFileManager classPath() {
+        JavaFileManager files = ToolProvider.getSystemJavaCompiler().getStandardFileManager(null, null, null);
+        files.handleOption("-classpath", List.of(System.getProperty("java.class.path")).iterator());
+        return files;
     }
 
     private static JavaFileObject unit(String className, String source) {
@@ -91,15 +102,17 @@ public final class MutatedClasses extends ClassLoader {
     }
 
     private byte[] bytesOf(String name) throws ClassNotFoundException {
-        byte[] changed = compiled.get(name);
-        if (changed != null) {
-            return changed;
+        byte[] known = compiled.getOrDefault(name, SOUND.get(name));
+        if (known != null) {
+            return known;
         }
         try (InputStream in = getParent().getResourceAsStream(name.replace('.', '/') + ".class")) {
             if (in == null) {
                 throw new ClassNotFoundException(name);
             }
-            return in.readAllBytes();
+            byte[] bytes = in.readAllBytes();
+            SOUND.put(name, bytes);
+            return bytes;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
