@@ -263,8 +263,9 @@ class PeerTlsTest {
         int port = server.listen();
         List<Socket> silent = new ArrayList<>();
         try {
-            silent.add(stranger(port));
-            for (int i = 0; i < 200; i++) {
+            // Several threads take connections, so the first one may be counted after some others. Twice the 200
+            // places makes up for that.
+            for (int i = 0; i <= 400; i++) {
                 silent.add(stranger(port));
             }
 

@@ -14,7 +14,9 @@ import java.security.spec.ECGenParameterSpec;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -26,7 +28,23 @@ final class PemTextTest {
     private static final Instant NOW = Instant.ofEpochSecond(1_800_000_000);
     private static final PemFiles FILES = new PemFiles(Path.of("server.pem"), Path.of("server.key"));
 
+    /** Keys take long to find, so the tests share them. */
+    private static final Map<String, KeyPair> FOUND = new HashMap<>();
+
     private static KeyPair keys(String kind) throws GeneralSecurityException {
+        return keys("own", kind);
+    }
+
+    private static KeyPair keys(String owner, String kind) throws GeneralSecurityException {
+        KeyPair keys = FOUND.get(owner + " " + kind);
+        if (keys == null) {
+            keys = newKeys(kind);
+            FOUND.put(owner + " " + kind, keys);
+        }
+        return keys;
+    }
+
+    private static KeyPair newKeys(String kind) throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance(kind.startsWith("secp") ? "EC" : kind);
         if (kind.startsWith("secp")) {
             generator.initialize(new ECGenParameterSpec(kind), RANDOM);
@@ -53,7 +71,7 @@ final class PemTextTest {
                         .key())
                 .isEqualTo(keys.getPrivate());
         for (String other : List.of("RSA", "secp256r1", "secp384r1")) {
-            String text = PemText.of(keys(other).getPrivate());
+            String text = PemText.of(keys("other", other).getPrivate());
             assertThatThrownBy(() -> FILES.content(certificate, text))
                     .hasMessage("the key in server.key does not belong to the first certificate in server.pem");
         }
