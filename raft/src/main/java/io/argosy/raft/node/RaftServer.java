@@ -280,6 +280,11 @@ public final class RaftServer implements RaftNode {
 
     @Override
     public void close() {
+        close(JOIN_MILLIS);
+    }
+
+    /** Waits at most so long for the state machine. */
+    void close(long applierMillis) {
         if (!closed.compareAndSet(false, true)) {
             return;
         }
@@ -287,13 +292,13 @@ public final class RaftServer implements RaftNode {
             handOver();
         }
         replica.leave();
-        boolean ended = join(Replica.LOOP);
+        boolean ended = join(Replica.LOOP, JOIN_MILLIS);
         replica.bulk().stop();
-        ended &= join(BULK);
+        ended &= join(BULK, JOIN_MILLIS);
         replica.writer().finish();
-        ended &= join(WRITER);
+        ended &= join(WRITER, JOIN_MILLIS);
         replica.applier().finish();
-        ended &= join(APPLIER);
+        ended &= join(APPLIER, applierMillis);
         readers.shutdown();
         transport.close();
         replica.abandon();
@@ -333,11 +338,11 @@ public final class RaftServer implements RaftNode {
         }
     }
 
-    private boolean join(String name) {
+    private boolean join(String name, long millis) {
         try {
             for (Thread thread : threads) {
                 if (thread.getName().startsWith("raft-" + name + "-")) {
-                    thread.join(JOIN_MILLIS);
+                    thread.join(millis);
                     return !thread.isAlive();
                 }
             }

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
-import io.argosy.raft.OperatorResult;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftNode;
@@ -20,7 +19,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -416,57 +414,6 @@ class RaftServerTest {
     }
 
     @Test
-    @Tag("R35")
-    void aLeaderWithAFullDiskHandsOverToOneWithRoom() throws IOException {
-        FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
-        disk.quota(24 << 20);
-        try (Replicas replicas = three().storage(new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 4 << 20, 1L << 40))
-                .disk(1, disk)
-                .defaultTiming()
-                .born()) {
-            replicas.commit("first");
-            while (!replicas.node(1).status().diskFull()) {
-                letLead(replicas, 1); // A slow machine may have elected another one.
-                Replicas.propose(replicas.node(1), ByteBuffer.allocate(100_000)).join();
-                assertThat(replicas.node(1).status().logBytes()).isLessThan(24 << 20);
-            }
-
-            await().atMost(Replicas.PATIENCE).until(() -> replicas.leader() != 1);
-
-            replicas.commit("there is room elsewhere");
-            assertThat(replicas.node(1).status().diskFull()).isTrue();
-            assertThat(replicas.exitCodes).isEmpty();
-        }
-    }
-
-    private static void letLead(Replicas replicas, int id) {
-        if (!replicas.node(id).status().leading()) {
-            await().atMost(Replicas.PATIENCE)
-                    .until(() -> replicas.node(replicas.leader())
-                                    .operations()
-                                    .transferLeadership(Optional.of(Replicas.id(id)))
-                                    .join()
-                            instanceof OperatorResult.Done);
-            await().atMost(Replicas.PATIENCE).until(() -> replicas.leader() == id);
-        }
-    }
-
-    @Test
-    @Tag("R62")
-    void aLeaderWithAWrongClockHandsOver() throws IOException {
-        try (Replicas replicas =
-                Replicas.inMemory(folder, 3, network).defaultTiming().born()) {
-            replicas.commit("first");
-            int wrong = replicas.leader();
-
-            network.wrongClock(Replicas.id(wrong));
-
-            await().atMost(Replicas.PATIENCE).until(() -> replicas.leader() != wrong);
-            assertThat(replicas.node(wrong).status().diskFull()).isFalse();
-        }
-    }
-
-    @Test
     void aStateWithoutRoomMakesProposalsBusyAndIsAppliedWhenThereIsRoom() throws IOException {
         try (Replicas replicas = Replicas.inMemory(folder, 1, network).born()) {
             replicas.commit("first");
@@ -551,7 +498,7 @@ class RaftServerTest {
                 await().atMost(Replicas.PATIENCE)
                         .until(() -> node.status().commitIndex() > node.status().appliedIndex());
 
-                CompletableFuture<Void> stopped = CompletableFuture.runAsync(() -> replicas.stop(1));
+                CompletableFuture<Void> stopped = CompletableFuture.runAsync(() -> node.close(100));
 
                 await().atMost(Replicas.PATIENCE.multipliedBy(2)).until(stopped::isDone);
             }

@@ -35,6 +35,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -62,6 +63,7 @@ final class Replicas implements AutoCloseable {
     private final Optional<MemoryNetwork> network;
     private Supplier<StateMachine> makeMachine = ListMachine::new;
     private final Map<ReplicaId, PeerTransport> transports = new TreeMap<>();
+    private final AtomicLong skippedNanos = new AtomicLong();
     private RaftConfig.Timing timing = CALM;
     private RaftConfig.Storage storage = new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 8 << 20, 1L << 30);
     private RaftConfig.Limits limits = new RaftConfig.Limits(1 << 20, 8 << 20, 64 << 20, 16 << 20, 2, 100 << 20);
@@ -173,7 +175,7 @@ final class Replicas implements AutoCloseable {
                         new GroupClock(InstantSource.system(), System::nanoTime),
                         new LateServices()));
         Surroundings surroundings = new Surroundings(
-                System::nanoTime,
+                this::nanos,
                 new SplittableRandom(number),
                 UUID::randomUUID,
                 Thread::new,
@@ -194,12 +196,33 @@ final class Replicas implements AutoCloseable {
 
     Replicas born() throws IOException {
         startAll();
+        long begunNanos = nanos();
         // The first call over gRPC may take longer than a birth waits for it.
         await().atMost(PATIENCE)
                 .ignoreExceptionsInstanceOf(CompletionException.class)
                 .until(() -> node(1).bootstrap().join() != null);
+        skipTo(begunNanos + timing.electionMin().toNanos());
         leader();
         return this;
+    }
+
+    private long nanos() {
+        return System.nanoTime() + skippedNanos.get();
+    }
+
+    /**
+     * Sets the clock of the replicas forward, over time in which no election timeout can run out. It goes in steps,
+     * because a long one would count as a pause of the process (R48).
+     */
+    private void skipTo(long endNanos) {
+        long stepNanos = timing.electionMin().toNanos() / 4;
+        for (long left = endNanos - nanos(); left > 0; left = endNanos - nanos()) {
+            skippedNanos.addAndGet(Math.min(left, stepNanos));
+            // To refuse a read, a replica takes a turn and reads its clock.
+            running.values()
+                    .forEach(node ->
+                            node.readIndex().exceptionally(refused -> 0L).join());
+        }
     }
 
     RaftServer node(int number) {

@@ -1,0 +1,168 @@
+package io.argosy.raft.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.raft.Entry;
+import io.argosy.raft.FreePort;
+import io.argosy.raft.OperatorResult;
+import io.argosy.raft.ProposeResult;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftStatus;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.FaultyDisk;
+import io.argosy.raft.storage.LocalStore;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A leader that should not lead hands over after twenty election timeouts. So these replicas run on virtual time. */
+class UnfitLeaderTest {
+
+    private static final RaftConfig.Timing TIMING = RaftConfig.Timing.DEFAULT;
+    private static final RaftConfig.Storage STORAGE = new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 4 << 20, 1L << 40);
+    private static final RaftConfig.Limits LIMITS =
+            new RaftConfig.Limits(1 << 20, 8 << 20, 64 << 20, 16 << 20, 2, 100 << 20);
+    private static final int QUOTA_BYTES = 24 << 20;
+    private static final ReplicaId FIRST = Replicas.id(1);
+
+    private final MemoryNetwork network = new MemoryNetwork();
+    private final List<SteppedReplica> replicas = new ArrayList<>();
+    private final List<LocalStore> stores = new ArrayList<>();
+    private final List<Throwable> failures = new ArrayList<>();
+    private long nowNanos;
+
+    /** Of three replicas, the first one leads and has a small disk. */
+    @BeforeEach
+    void bear() throws IOException {
+        Map<ReplicaId, InetSocketAddress> addresses = new TreeMap<>();
+        for (int number = 1; number <= 3; number++) {
+            addresses.put(Replicas.id(number), FreePort.address());
+        }
+        for (Map.Entry<ReplicaId, InetSocketAddress> each : addresses.entrySet()) {
+            start(new RaftConfig(
+                    "g1", each.getKey(), addresses, each.getValue(), Path.of("/store"), TIMING, LIMITS, STORAGE));
+        }
+        answer(first().bootstrap());
+        runUntil(() -> leader().isPresent());
+        runUntil(() -> first().status().leading()
+                || answer(leader().orElseThrow().operations().transferLeadership(Optional.of(FIRST)))
+                        instanceof OperatorResult.Done);
+        runUntil(() -> first().status().leading());
+        assertThat(propose(first(), 1)).isInstanceOf(ProposeResult.Committed.class);
+    }
+
+    private void start(RaftConfig config) throws IOException {
+        SplittableRandom random = new SplittableRandom(config.self().value());
+        FaultyDisk disk = new FaultyDisk(random.split());
+        if (config.self().equals(FIRST)) {
+            disk.quota(QUOTA_BYTES);
+        }
+        LocalStore store = LocalStore.openStepped(disk, config.dataFolder(), STORAGE, UUID::randomUUID);
+        stores.add(store);
+        Runnable stepsAnyway = () -> {};
+        SteppedReplica replica = new SteppedReplica(
+                config,
+                disk,
+                store,
+                new ListMachine(),
+                network.transport(config.self()),
+                new Surroundings(
+                        () -> nowNanos,
+                        random,
+                        UUID::randomUUID,
+                        Thread::new,
+                        (exitCode, cause) -> failures.add(cause)),
+                new SteppedReplica.Wakes(stepsAnyway, stepsAnyway, stepsAnyway, stepsAnyway, Runnable::run));
+        replicas.add(replica);
+        replica.begin();
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        for (LocalStore store : stores) {
+            store.close();
+        }
+    }
+
+    private SteppedReplica first() {
+        return replicas.get(0);
+    }
+
+    private Optional<SteppedReplica> leader() {
+        return replicas.stream().filter(each -> each.status().leading()).findFirst();
+    }
+
+    private void runUntil(BooleanSupplier condition) {
+        long endNanos = nowNanos + Replicas.PATIENCE.toNanos();
+        while (!condition.getAsBoolean()) {
+            assertThat(nowNanos).as("virtual time").isLessThan(endNanos);
+            nowNanos += TIMING.tick().toNanos() / 2;
+            for (SteppedReplica replica : replicas) {
+                replica.stepLoop(false);
+                if (replica.writerGathers()) {
+                    replica.writerPerforms();
+                } else {
+                    replica.writerIdles();
+                }
+                replica.stepApplier();
+                replica.stepBulk();
+            }
+            assertThat(failures).isEmpty();
+        }
+    }
+
+    private <T> T answer(CompletableFuture<T> asked) {
+        runUntil(asked::isDone);
+        return asked.join();
+    }
+
+    private ProposeResult propose(SteppedReplica at, int bytes) {
+        ByteBuffer payload = ByteBuffer.allocate(bytes);
+        CompletableFuture<ProposeResult> result = new CompletableFuture<>();
+        at.propose(payload, Entry.crcOf(payload), result::complete);
+        return answer(result);
+    }
+
+    private void assertThatAnotherOneTakesOver() {
+        runUntil(() -> leader().filter(leader -> leader != first()).isPresent());
+        assertThat(propose(leader().orElseThrow(), 1)).isInstanceOf(ProposeResult.Committed.class);
+    }
+
+    @Test
+    @Tag("R35")
+    void aLeaderWithAFullDiskHandsOverToOneWithRoom() {
+        for (RaftStatus status = first().status(); !status.diskFull(); status = first().status()) {
+            assertThat(status.leading()).isTrue();
+            propose(first(), 100_000);
+            assertThat(first().status().logBytes()).isLessThan(QUOTA_BYTES);
+        }
+
+        assertThatAnotherOneTakesOver();
+
+        assertThat(first().status().diskFull()).isTrue();
+    }
+
+    @Test
+    @Tag("R62")
+    void aLeaderWithAWrongClockHandsOver() {
+        network.wrongClock(FIRST);
+
+        assertThatAnotherOneTakesOver();
+
+        assertThat(first().status().diskFull()).isFalse();
+    }
+}
