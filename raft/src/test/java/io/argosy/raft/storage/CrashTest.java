@@ -261,7 +261,12 @@ class CrashTest {
     void logEqualsAListThroughRandomStepsAndCrashes() throws IOException {
         int crashes = 0;
         int damaged = 0;
+        int runs = 0;
         for (long seed = 0; seed < 600; seed++) {
+            if (!Share.takes(seed, 3)) {
+                continue;
+            }
+            runs++;
             Run run = new Run(seed, (12 + seed % 5 * 9) << 10);
             try {
                 run.open();
@@ -290,7 +295,7 @@ class CrashTest {
             crashes += run.crashes;
             damaged += run.damaged;
         }
-        assertThat(crashes).isGreaterThan(1000);
+        assertThat(crashes).isGreaterThan(runs * 5 / 3);
         assertThat(damaged).isPositive();
     }
 

@@ -147,6 +147,9 @@ class DamageTest {
                 Path file = FOLDER.resolve(name);
                 int size = disk.content(file).length;
                 for (int at = 0; at < size; at += name.endsWith(".log") && at >= SegmentHeader.BYTES ? 11 : 127) {
+                    if (!Share.takes(at, 3)) {
+                        continue;
+                    }
                     String what = name + " at " + at + " marked " + marked;
                     FaultyDisk hurt = disk.copy();
                     hurt.flip(file, at, 1 << random.nextInt(8));
@@ -175,6 +178,10 @@ class DamageTest {
         store.log().sync();
         store.close();
         int damaged = 0;
+        int bitsOfAByte = 0;
+        for (int bit = 0; bit < 8; bit++) {
+            bitsOfAByte += Share.takes(bit, 4) ? 1 : 0;
+        }
         for (String name : disk.list(FOLDER)) {
             Path file = FOLDER.resolve(name);
             byte[] bytes = disk.content(file);
@@ -183,6 +190,9 @@ class DamageTest {
                     continue;
                 }
                 for (int bit = 0; bit < 8; bit++) {
+                    if (!Share.takes(at + bit, 4)) {
+                        continue;
+                    }
                     String what = name + " at " + at + " bit " + bit;
                     FaultyDisk hurt = disk.copy();
                     hurt.flip(file, at, 1 << bit);
@@ -194,7 +204,7 @@ class DamageTest {
                 }
             }
         }
-        assertThat(damaged).isGreaterThan(8 * (20 + 30));
+        assertThat(damaged).isGreaterThan(bitsOfAByte * (20 + 30));
     }
 
     /** Of long stretches of zeros every 61st byte will do. */

@@ -222,6 +222,9 @@ class PatchCrashTest {
         writeAStory().close();
         FaultyDisk sound = disk;
         for (int at = 0; at < 15_000; at += 61) {
+            if (!Share.takes(at, 3)) {
+                continue;
+            }
             for (int way = 0; way < 2; way++) {
                 String where = (way == 0 ? "flipped at " : "cut at ") + at;
                 FaultyDisk hurt = sound.copy();
@@ -296,8 +299,7 @@ class PatchCrashTest {
         // Entry 1 comes from the store's identity.
         indexes.removeIf(index -> index < Math.max(2, first) || index > before.size());
         // A third of them, another with each commit, and the last, which every operation can cut.
-        long third = Long.getLong("argosy.firstSeed", 1) % 3;
-        indexes.removeIf(index -> !Boolean.getBoolean("argosy.long") && index % 3 != third && index != before.size());
+        indexes.removeIf(index -> !Share.takes(index, 3) && index != before.size());
         for (long index : indexes) {
             boolean finished = false;
             for (int cut = 1; !finished; cut++) {

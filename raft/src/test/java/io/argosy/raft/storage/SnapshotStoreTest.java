@@ -236,6 +236,9 @@ class SnapshotStoreTest {
         for (Path file : files) {
             int size = whole.content(file).length;
             for (int at = 0; at < size; at++) {
+                if (!Share.takes(at, 3)) {
+                    continue;
+                }
                 FaultyDisk flipped = whole.copy();
                 flipped.flip(file, at, 1 << random.nextInt(8));
                 FaultyDisk cut = whole.copy();

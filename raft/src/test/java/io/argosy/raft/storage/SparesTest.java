@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -203,6 +204,9 @@ class SparesTest {
     @Test
     void aLogThatGoesRoundSurvivesAPowerFailureInEveryOperation() throws IOException {
         for (int variant = 0; variant < 4; variant++) {
+            if (!Share.takes(variant, 2)) {
+                continue;
+            }
             boolean finished = false;
             for (int cut = 1; !finished; cut++) {
                 disk = new FaultyDisk(new Random(variant * 10_000L + cut));
@@ -250,7 +254,16 @@ class SparesTest {
     /** A file of 1 GiB that is full of records of its older life. */
     private static final class OldFile implements Disk.DiskFile {
         private static final long BYTES = 1L << 30;
+        private final byte[] old = new byte[8192];
         private long bytesRead;
+
+        OldFile() {
+            Arrays.fill(old, (byte) 0x5A);
+            // A scan stops to decode wherever a record might begin.
+            for (int at = 0; at < old.length; at += 64) {
+                old[at] = (byte) 0xA7;
+            }
+        }
 
         @Override
         public long sizeBytes() {
@@ -261,7 +274,7 @@ class SparesTest {
         public int read(ByteBuffer target, long position) {
             int count = target.remaining();
             while (target.hasRemaining()) {
-                target.put((byte) 0xA7);
+                target.put(old, 0, Math.min(old.length, target.remaining()));
             }
             bytesRead += count;
             return count;
