@@ -1,9 +1,5 @@
 package io.argosy.broker;
 
-import java.util.stream.Stream;
-import java.nio.file.FileSystems;
-import java.nio.file.FileSystem;
-import java.nio.file.Files;
 import static io.argosy.broker.ClientRequests.GROUP;
 import static io.argosy.broker.ClientRequests.QUEUE;
 import static io.argosy.broker.ClientRequests.TOPIC;
@@ -101,6 +97,9 @@ import io.grpc.stub.MetadataUtils;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
@@ -119,6 +118,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.apache.rocketmq.client.apis.producer.Producer;
@@ -542,7 +542,11 @@ class EveryDoorTest {
 
     /** Of all services that there are. */
     static List<ServiceDescriptor> services() throws Exception {
-        Path protos = Path.of(AdminGrpc.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+        Path protos = Path.of(AdminGrpc.class
+                .getProtectionDomain()
+                .getCodeSource()
+                .getLocation()
+                .toURI());
         if (Files.isDirectory(protos)) {
             return servicesBelow(protos);
         }
@@ -554,9 +558,13 @@ class EveryDoorTest {
     private static List<ServiceDescriptor> servicesBelow(Path root) throws Exception {
         List<ServiceDescriptor> services = new ArrayList<>();
         try (Stream<Path> files = Files.walk(root)) {
-            for (Path file : files.filter(each -> each.toString().endsWith("Grpc.class")).sorted().toList()) {
-                String name = root.relativize(file).toString().replace(".class", "").replace('/', '.');
-                services.add((ServiceDescriptor) Class.forName(name).getMethod("getServiceDescriptor").invoke(null));
+            for (Path file : files.filter(each -> each.toString().endsWith("Grpc.class"))
+                    .sorted()
+                    .toList()) {
+                String name =
+                        root.relativize(file).toString().replace(".class", "").replace('/', '.');
+                services.add((ServiceDescriptor)
+                        Class.forName(name).getMethod("getServiceDescriptor").invoke(null));
             }
         }
         return services;

@@ -90,7 +90,8 @@ final class LocalCluster implements AutoCloseable {
     static LocalCluster start(Path folder, int replicas, RaftConfig.Limits limits) throws Exception {
         LocalCluster cluster = create(folder, replicas, limits, SMALL_SEGMENTS, new FileSystemDisk());
         try {
-            await().atMost(PATIENCE).until(() -> cluster.brokers.values().stream().allMatch(Broker::hasAllFeatures));
+            await().atMost(PATIENCE)
+                    .until(() -> cluster.brokers.values().stream().allMatch(Broker::hasAllFeatures));
             return cluster;
         } catch (RuntimeException e) {
             cluster.close();

@@ -105,11 +105,14 @@ final class TogetherClusterTest {
             reader.assignTopic(topic);
             // An empty poll is the end only once all are there; it shows that none is there twice.
             // A poll may bring a single message, so the next one follows at once.
-            Awaitility.await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(1)).until(() -> {
-                List<ReceivedMessage> some = reader.poll(Duration.ofSeconds(2));
-                some.forEach(message -> bodies.add(new String(message.body(), UTF_8)));
-                return some.isEmpty() && bodies.size() >= ORDERS;
-            });
+            Awaitility.await()
+                    .atMost(Duration.ofMinutes(1))
+                    .pollInterval(Duration.ofMillis(1))
+                    .until(() -> {
+                        List<ReceivedMessage> some = reader.poll(Duration.ofSeconds(2));
+                        some.forEach(message -> bodies.add(new String(message.body(), UTF_8)));
+                        return some.isEmpty() && bodies.size() >= ORDERS;
+                    });
         }
         return bodies;
     }

@@ -1,6 +1,5 @@
 package io.argosy.broker;
 
-import io.argosy.broker.due.OrphanChecks;
 import static io.argosy.broker.ClientRequests.GROUP;
 import static io.argosy.broker.ClientRequests.QUEUE;
 import static io.argosy.broker.ClientRequests.TOPIC;
@@ -10,7 +9,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.TextFormat;
-import io.argosy.broker.feature.Feature;
+import io.argosy.broker.due.OrphanChecks;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.BulkGrpc;
@@ -19,7 +18,6 @@ import io.argosy.proto.v1.ClientEnd;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.ClusterGrpc;
 import io.argosy.proto.v1.ClusterSettings;
-import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.ListClientsRequest;

@@ -1,6 +1,5 @@
 package io.argosy.raft.mutants;
 
-import java.util.concurrent.ConcurrentHashMap;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -11,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.tools.FileObject;
 import javax.tools.ForwardingJavaFileManager;
 import javax.tools.JavaCompiler;
@@ -54,17 +54,17 @@ public final class MutatedClasses extends ClassLoader {
         List<JavaFileObject> units = new ArrayList<>();
         sources.forEach((className, source) -> units.add(unit(className, source)));
         StringBuilder errors = new StringBuilder();
-            boolean fine = compiler.getTask(
-                            null,
-                            new Memory(CLASS_PATH, outputs),
-                            problem -> errors.append(problem).append('\n'),
-                            List.of("-nowarn", "-proc:none"),
-                            null,
-                            units)
-                    .call();
-            if (!fine) {
-                throw new IllegalStateException("these mutants do not compile:\n" + errors);
-            }
+        boolean fine = compiler.getTask(
+                        null,
+                        new Memory(CLASS_PATH, outputs),
+                        problem -> errors.append(problem).append('\n'),
+                        List.of("-nowarn", "-proc:none"),
+                        null,
+                        units)
+                .call();
+        if (!fine) {
+            throw new IllegalStateException("these mutants do not compile:\n" + errors);
+        }
         Map<String, byte[]> compiled = new TreeMap<>();
         outputs.forEach((name, bytes) -> compiled.put(name, bytes.toByteArray()));
         return new MutatedClasses(ours, compiled);
@@ -72,7 +72,8 @@ public final class MutatedClasses extends ClassLoader {
 
     private static JavaFileManager classPath() {
         JavaFileManager files = ToolProvider.getSystemJavaCompiler().getStandardFileManager(null, null, null);
-        files.handleOption("-classpath", List.of(System.getProperty("java.class.path")).iterator());
+        files.handleOption(
+                "-classpath", List.of(System.getProperty("java.class.path")).iterator());
         return files;
     }
 
