@@ -67,8 +67,8 @@ public enum Feature {
 
     /** Our own client sends messages that wait, or are in order, in compact batches. */
     BATCH_VERSION_2(9, "batches that wait or keep an order"),
-    /** A topic that comes back under its name still knows which batches of a producer it has. */
-    PRODUCERS_RETURN(10, "no repetitions after an undelete");
+    /** A batch with new message ids is never taken for a repetition, so a topic that comes back can keep its producers. */
+    REPETITIONS_BY_ID(10, "repetitions known by their ids");
 
     /** Of the first format, which brought no feature. */
     public static final int LEVEL_FIRST = 1;

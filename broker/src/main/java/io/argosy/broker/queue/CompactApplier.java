@@ -3,6 +3,8 @@ package io.argosy.broker.queue;
 import io.argosy.broker.command.Command;
 import io.argosy.broker.command.HoldCompact;
 import io.argosy.broker.command.ReleaseCompact;
+import io.argosy.broker.feature.Feature;
+import io.argosy.broker.feature.FeatureLevel;
 import io.argosy.broker.message.MessageScan;
 import io.argosy.broker.state.CommandApplier;
 import io.argosy.broker.state.StateStore;
@@ -28,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Entries with compact batches: gives the messages of a batch the next offsets of their queue unless the same batch,
  * or a newer one of the same producer, was stored before. A producer has at most one batch per queue under way, so that
- * its newest sequence number says it all. Messages that wait get tickets in place of offsets, and their offsets later.
+ * its newest sequence number says it all, unless the batch has newer message ids: clients up to commit 87d45687 count
+ * from 1 again if a queue has left their route for a while. Messages that wait get tickets in place of offsets, and their offsets later.
  *
  * <p>Whether message groups belong to the queue of their batch is decided here, after the look for a repetition, and
  * is remembered like an offset. So a producer that hears no can send the messages in another way: no attempt has
@@ -36,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link Family#PRODUCERS}, big endian: producer (8), topic id (4), queue id (4) to version 1 (1), time (8),
  * sequence (8), base offset or first ticket (8; -1 if its message groups were misplaced), log index of the entry (8).
+ * From feature level 10 on it is version 2, with the counter of the first message id (4) at the end.
  */
 public final class CompactApplier implements CommandApplier {
 
@@ -45,9 +49,9 @@ public final class CompactApplier implements CommandApplier {
     /** How many are remembered at most; about 60 bytes each. */
     static final int ROWS_MAX = 1_000_000;
 
-    private static final byte LAYOUT_VERSION = 1;
     private static final int KEY_BYTES = 16;
-    private static final int VALUE_BYTES = 33;
+    private static final int VERSION_1_BYTES = 33;
+    private static final int VERSION_2_BYTES = 37;
 
     /** In place of an offset. */
     private static final long MISPLACED = -1;
@@ -55,7 +59,8 @@ public final class CompactApplier implements CommandApplier {
     private final TopicTable topics;
     private final QueueIndex queues;
     private final WaitingMessages waiting;
-    private ProducerSequences sequences;
+    private final FeatureLevel features;
+    private ProducerSequences sequences = new ProducerSequences(WINDOW_MILLIS, ROWS_MAX);
 
     /** Of the current run, in order. */
     private final List<Write> writes = new ArrayList<>();
@@ -68,20 +73,17 @@ public final class CompactApplier implements CommandApplier {
     private record Write(byte[] key, byte @Nullable [] value) {}
 
     /** Loads what the store holds. */
-    public CompactApplier(StateStore store, TopicTable topics, QueueIndex queues, WaitingMessages waiting) {
-        this(store, topics, queues, waiting, new ProducerSequences(WINDOW_MILLIS, ROWS_MAX));
-    }
-
-    CompactApplier(
-            StateStore store,
-            TopicTable topics,
-            QueueIndex queues,
-            WaitingMessages waiting,
-            ProducerSequences sequences) {
+    public CompactApplier(
+            StateStore store, TopicTable topics, QueueIndex queues, WaitingMessages waiting, FeatureLevel features) {
         this.waiting = waiting;
         this.topics = topics;
         this.queues = queues;
-        this.sequences = sequences;
+        this.features = features;
+        topics.onReturn((topicId, renamed, entryTimeMillis) -> {
+            if (renamed || !features.isOn(Feature.REPETITIONS_BY_ID)) {
+                forgetProducersOf(topicId);
+            }
+        });
         load(store);
     }
 
@@ -99,7 +101,8 @@ public final class CompactApplier implements CommandApplier {
         byte[] behindAll = new byte[KEY_BYTES + 1];
         Arrays.fill(behindAll, (byte) 0xff);
         store.scan(Family.PRODUCERS, new byte[0], behindAll, (key, value) -> {
-            if (value.length != VALUE_BYTES || value[0] != LAYOUT_VERSION) {
+            if (!(value.length == VERSION_1_BYTES && value[0] == 1)
+                    && !(value.length == VERSION_2_BYTES && value[0] == 2)) {
                 throw new IllegalStateException("a producer is stored in a layout that is not known");
             }
             rows.add(new Row(ByteBuffer.wrap(key), ByteBuffer.wrap(value)));
@@ -112,6 +115,7 @@ public final class CompactApplier implements CommandApplier {
                     row.key.getInt(8),
                     row.key.getInt(12),
                     row.value.getLong(9),
+                    row.value.get(0) == 1 ? ProducerSequences.ID_UNKNOWN : row.value.getInt(VERSION_1_BYTES),
                     row.value.getLong(17),
                     row.value.getLong(1));
         }
@@ -171,7 +175,7 @@ public final class CompactApplier implements CommandApplier {
         long producer = batch.producer();
         if (producer != 0) {
             int row = sequences.find(producer, batch.topicId(), queueId);
-            if (row >= 0 && batch.sequence() <= sequences.sequence(row)) {
+            if (row >= 0 && batch.sequence() <= sequences.sequence(row) && !hasNewerIds(batch, row)) {
                 return batch.sequence() == sequences.sequence(row)
                         ? outcome(sequences.baseOffset(row))
                         : new PublishOutcome.Overtaken();
@@ -184,6 +188,12 @@ public final class CompactApplier implements CommandApplier {
             remember(logIndex, batch, base, entryTimeMillis);
         }
         return outcome(base);
+    }
+
+    /** The counter goes round. */
+    private boolean hasNewerIds(CompactBatch batch, int row) {
+        long known = sequences.firstId(row);
+        return known != ProducerSequences.ID_UNKNOWN && batch.idCounter() - (int) known > 0;
     }
 
     private long hold(long logIndex, HoldCompact hold, long entryTimeMillis) {
@@ -231,13 +241,18 @@ public final class CompactApplier implements CommandApplier {
     }
 
     private void remember(long logIndex, CompactBatch batch, long base, long timeMillis) {
-        sequences.put(batch.producer(), batch.topicId(), batch.queueId(), batch.sequence(), base, timeMillis);
-        ByteBuffer value = ByteBuffer.allocate(VALUE_BYTES)
-                .put(LAYOUT_VERSION)
+        boolean withId = features.isOn(Feature.REPETITIONS_BY_ID);
+        long firstId = withId ? batch.idCounter() : ProducerSequences.ID_UNKNOWN;
+        sequences.put(batch.producer(), batch.topicId(), batch.queueId(), batch.sequence(), firstId, base, timeMillis);
+        ByteBuffer value = ByteBuffer.allocate(withId ? VERSION_2_BYTES : VERSION_1_BYTES)
+                .put((byte) (withId ? 2 : 1))
                 .putLong(timeMillis)
                 .putLong(batch.sequence())
                 .putLong(base)
                 .putLong(logIndex);
+        if (withId) {
+            value.putInt(batch.idCounter());
+        }
         writes.add(new Write(key(batch.producer(), batch.topicId(), batch.queueId()), value.array()));
         forgetOld(timeMillis);
     }
@@ -249,7 +264,7 @@ public final class CompactApplier implements CommandApplier {
     }
 
     /** Producers count by the topic's name. Under another one a new batch must not pass for a repetition. */
-    public void forgetProducersOf(int topicId) {
+    private void forgetProducersOf(int topicId) {
         for (int row : sequences.rowsOf(topicId)) {
             forget(row);
         }

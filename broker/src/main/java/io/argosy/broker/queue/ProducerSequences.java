@@ -13,6 +13,8 @@ import java.util.stream.IntStream;
  */
 final class ProducerSequences {
 
+    static final long ID_UNKNOWN = Long.MIN_VALUE;
+
     private static final int NONE = -1;
     private static final int ROWS_MIN = 64;
 
@@ -23,6 +25,7 @@ final class ProducerSequences {
     private int[] topicIds = new int[ROWS_MIN];
     private int[] queueIds = new int[ROWS_MIN];
     private long[] sequences = new long[ROWS_MIN];
+    private long[] firstIds = new long[ROWS_MIN];
     private long[] baseOffsets = new long[ROWS_MIN];
     private long[] timesMillis = new long[ROWS_MIN];
     private int[] older = new int[ROWS_MIN];
@@ -82,12 +85,17 @@ final class ProducerSequences {
         return sequences[row];
     }
 
+    /** The counter in the id of the batch's first message, or {@link #ID_UNKNOWN}. */
+    long firstId(int row) {
+        return firstIds[row];
+    }
+
     long baseOffset(int row) {
         return baseOffsets[row];
     }
 
     /** Writes a row; it becomes the newest one. */
-    void put(long producer, int topicId, int queueId, long sequence, long baseOffset, long timeMillis) {
+    void put(long producer, int topicId, int queueId, long sequence, long firstId, long baseOffset, long timeMillis) {
         int row = find(producer, topicId, queueId);
         if (row == NONE) {
             row = newRow();
@@ -100,6 +108,7 @@ final class ProducerSequences {
             unlink(row);
         }
         sequences[row] = sequence;
+        firstIds[row] = firstId;
         baseOffsets[row] = baseOffset;
         timesMillis[row] = timeMillis;
         older[row] = newest;
@@ -149,6 +158,7 @@ final class ProducerSequences {
         topicIds = Arrays.copyOf(topicIds, rows);
         queueIds = Arrays.copyOf(queueIds, rows);
         sequences = Arrays.copyOf(sequences, rows);
+        firstIds = Arrays.copyOf(firstIds, rows);
         baseOffsets = Arrays.copyOf(baseOffsets, rows);
         timesMillis = Arrays.copyOf(timesMillis, rows);
         older = Arrays.copyOf(older, rows);

@@ -1,7 +1,6 @@
 package io.argosy.broker.replicated;
 
 import io.argosy.broker.audit.ChangeLog;
-import io.argosy.broker.feature.Feature;
 import io.argosy.broker.feature.FeatureLevel;
 import io.argosy.broker.group.AppliedProgress;
 import io.argosy.broker.queue.CompactApplier;
@@ -37,19 +36,14 @@ public record ReplicatedState(
         WaitingMessages waiting = new WaitingMessages(store, features);
         queues.limitTrims(waiting::trimmable);
         PublishApplier published = new PublishApplier(store, topics, queues, waiting, features);
-        CompactApplier compact = new CompactApplier(store, topics, queues, waiting);
+        CompactApplier compact = new CompactApplier(store, topics, queues, waiting, features);
         AppliedProgress progress = new AppliedProgress(
                 store,
                 topicId -> topics.stored(topicId).isPresent(),
                 topicId -> topics.topic(topicId).isPresent(),
                 queues);
         topics.onDelete(progress::topicDeleted);
-        topics.onReturn((topicId, renamed, entryTimeMillis) -> {
-            if (renamed || !features.isOn(Feature.PRODUCERS_RETURN)) {
-                compact.forgetProducersOf(topicId);
-            }
-            progress.topicReturned(topicId, entryTimeMillis);
-        });
+        topics.onReturn((topicId, renamed, entryTimeMillis) -> progress.topicReturned(topicId, entryTimeMillis));
         topics.onSpread(progress::topicSpread);
         ReleaseApplier released = new ReleaseApplier(topics, queues, progress, waiting, published, features);
         SharedSettings settings = new SharedSettings(store);

@@ -25,7 +25,7 @@ class ProducerSequencesTest {
             for (int step = 0; step < 5000; step++) {
                 now += random.nextInt(random.nextInt(100) == 0 ? 500 : 8);
                 Key key = new Key(1 + random.nextInt(60), random.nextInt(2), random.nextInt(4));
-                sequences.put(key.producer, key.topicId, key.queueId, step, step * 3L, now);
+                sequences.put(key.producer, key.topicId, key.queueId, step, -step, step * 3L, now);
                 model.remove(key);
                 model.put(key, new Row(step, step * 3L, now));
                 forget(sequences, model, now);
@@ -61,6 +61,7 @@ class ProducerSequencesTest {
             assertThat(row).isEqualTo(-1);
         } else {
             assertThat(sequences.sequence(row)).isEqualTo(expected.sequence);
+            assertThat(sequences.firstId(row)).isEqualTo(-expected.sequence);
             assertThat(sequences.baseOffset(row)).isEqualTo(expected.baseOffset);
         }
     }

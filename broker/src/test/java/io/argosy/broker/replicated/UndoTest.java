@@ -2,6 +2,7 @@ package io.argosy.broker.replicated;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.command.Command;
 import io.argosy.broker.command.ConfigureBrokerGroup;
@@ -49,6 +50,8 @@ import io.argosy.broker.topic.Topics.Change;
 import io.argosy.broker.waiting.WaitingMessage;
 import io.argosy.raft.Entry;
 import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchBuilder;
+import io.argosy.wire.batch.CompactBatchBuilder.Labels;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -276,6 +279,32 @@ final class UndoTest {
         leader.raft.propose(batch.duplicate(), Entry.crcOf(batch), result -> {});
 
         assertThat(messages(ORDERS)).isEqualTo(stored);
+    }
+
+    /** As clients up to commit 87d45687 send, if the queue has left their route meanwhile. */
+    @ParameterizedTest
+    @CsvSource({"9, 1", "10, 1", "10, 5"})
+    void aProducerThatCountsFromOneAgainLosesNothing(int level, int lastSequence) {
+        leader.commit(new RaiseLevel(NOW, level));
+        send(lastSequence, Integer.MAX_VALUE);
+        delete("orders");
+        topic(ORDERS, Step.BACK, "orders");
+        restart();
+
+        send(1, Integer.MIN_VALUE);
+        send(1, Integer.MIN_VALUE);
+
+        assertThat(messages(ORDERS)).isEqualTo(2);
+    }
+
+    private void send(long sequence, int idCounter) {
+        CompactBatchBuilder batch = new CompactBatchBuilder(new byte[8], "there");
+        batch.add(ByteBuffer.allocate(1));
+        byte[] sealed = ByteString.copyFrom(batch.seal(new Labels(0, 7, sequence, NOW, 1, idCounter))
+                        .toByteBuffer())
+                .toByteArray();
+        ByteBuffer command = CompactBatches.command(sealed, NOW, ORDERS);
+        leader.raft.propose(command, Entry.crcOf(command), result -> {});
     }
 
     @Test
