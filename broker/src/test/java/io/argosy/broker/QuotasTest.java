@@ -30,10 +30,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Users with quotas, and others beside them, in one cluster. Each test has a user of its own to hold back. */
+/** Users with quotas, and others beside them, in one cluster. */
 @Timeout(180)
 class QuotasTest {
 
@@ -66,11 +64,6 @@ class QuotasTest {
             settings.addUsers(user.setSuperuser(true).addSecrets(keeper.seal(SECRET.getBytes(UTF_8), random)));
         }
         new SharedTable(cluster, 1).replace(settings.build());
-        // The first official client in a JVM is slow, so a patient one begins.
-        OfficialOrders quiet = new OfficialOrders(cluster.endpoints(), "quiet", SECRET);
-        try (Producer producer = quiet.producer()) {
-            quiet.send(producer, 0, 1);
-        }
     }
 
     @AfterAll
@@ -99,10 +92,10 @@ class QuotasTest {
     }
 
     @Test
-    @Execution(ExecutionMode.CONCURRENT)
     void aNoisyUserIsHeldBackAndAQuietOneIsNot() throws Exception {
         OfficialOrders noisy = new OfficialOrders(cluster.endpoints(), "noisy", SECRET, USUAL_TIMEOUT);
         OfficialOrders quiet = new OfficialOrders(cluster.endpoints(), "quiet", SECRET);
+        // The patient one begins: the first client in a JVM is slow.
         try (Producer few = quiet.producer();
                 Producer many = noisy.producer()) {
             List<CompletableFuture<?>> flood = new ArrayList<>();
@@ -124,7 +117,6 @@ class QuotasTest {
     }
 
     @Test
-    @Execution(ExecutionMode.CONCURRENT)
     void streamsAreSlowedAndLoseNothing() throws Exception {
         try (ArgosyClient client = client("streams");
                 io.argosy.client.Producer producer = client.producer().build();
@@ -154,7 +146,6 @@ class QuotasTest {
 
     /** A client takes a server for dead that leaves a batch without any answer for three seconds. */
     @Test
-    @Execution(ExecutionMode.CONCURRENT)
     void batchesThatWaitLongAreAnsweredThatTheyMustComeAgain() throws Exception {
         sendToManyTopics("quiet"); // It makes them.
         sendToManyTopics("eager");
@@ -175,11 +166,9 @@ class QuotasTest {
     }
 
     @Test
-    @Execution(ExecutionMode.CONCURRENT)
     void aUserHasSoManyConnectionsAndIsToldSo() throws Exception {
         OfficialOrders narrow = new OfficialOrders(cluster.endpoints(), "narrow", SECRET, USUAL_TIMEOUT);
-        OfficialOrders patient = new OfficialOrders(cluster.endpoints(), "narrow", SECRET);
-        try (Producer first = patient.producer()) {
+        try (Producer first = narrow.producer()) {
             narrow.send(first, 0, 1);
             try (Producer second = narrow.producer()) {
                 assertThatThrownBy(() -> narrow.send(second, 1, 2))
@@ -187,7 +176,7 @@ class QuotasTest {
             }
             narrow.send(first, 2, 3);
         }
-        try (Producer third = patient.producer()) {
+        try (Producer third = narrow.producer()) {
             await().atMost(PATIENCE).ignoreExceptions().until(() -> {
                 narrow.send(third, 3, 4);
                 return true;

@@ -107,7 +107,7 @@ final class FilledCluster implements AutoCloseable {
     }
 
     /** Each topic has its one queue at once: a command that creates a topic waits for that. */
-    private final class Routes extends MessagingServiceGrpc.MessagingServiceImplBase {
+    private static final class Routes extends MessagingServiceGrpc.MessagingServiceImplBase {
         @Override
         public void queryRoute(QueryRouteRequest request, StreamObserver<QueryRouteResponse> answers) {
             QueryRouteResponse.Builder route = QueryRouteResponse.newBuilder();
