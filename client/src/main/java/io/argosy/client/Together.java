@@ -63,6 +63,8 @@ public final class Together {
     /** The same for each attempt, so that the cluster knows a repetition. */
     private Optional<CompletableFuture<Outputs>> outputs = Optional.empty();
 
+    private volatile boolean maybeStored;
+
     private record Input(String group, ReceivedMessage message) {}
 
     /** What is sent, with its names and places. */
@@ -121,7 +123,18 @@ public final class Together {
                 outputs.filter(known -> !known.isCompletedExceptionally()).orElseGet(this::prepare);
         outputs = Optional.of(prepared);
         return prepared.thenCompose(this::send)
-                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(ArgosyException.of(failure)));
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(told(ArgosyException.of(failure))));
+    }
+
+    /** That the last attempt did nothing says nothing of earlier ones, unless an input is in other hands. */
+    private RuntimeException told(RuntimeException failure) {
+        return maybeStored
+                        && failure instanceof ArgosyException last
+                        && last.code() != Code.INVALID_RECEIPT_HANDLE_VALUE
+                        && !(last instanceof ArgosyException.UnknownOutcome || last instanceof ArgosyException.Closed)
+                ? new ArgosyException.UnknownOutcome(
+                        "an earlier attempt may have stored the messages; last: " + last.getMessage(), last.code())
+                : failure;
     }
 
     private CompletableFuture<Outputs> prepare() {
@@ -171,7 +184,8 @@ public final class Together {
                         origin.identity,
                         "sending " + messages.size() + " messages together",
                         origin.timeout,
-                        SendTogetherResponse::getStatus)
+                        SendTogetherResponse::getStatus,
+                        () -> maybeStored = true)
                 .thenApply(answer -> receipts(answer.getPlacesList(), made.ids, made.brokerGroup));
     }
 

@@ -2,6 +2,7 @@ package io.argosy.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.argosy.client.internal.Surroundings;
@@ -28,6 +29,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -39,6 +41,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A topic in two broker groups, one of which dies or leaves. */
@@ -220,6 +223,27 @@ final class DeadGroupTest {
         dying().kill();
         time.pass(Duration.ofSeconds(1));
         assertThat(together()).isEqualTo("g2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "PROXY_TIMEOUT, FORBIDDEN, true",
+        "PROXY_TIMEOUT, INVALID_RECEIPT_HANDLE, false",
+        "HA_NOT_AVAILABLE, FORBIDDEN, false"
+    })
+    void aRefusalOfMessagesSentTogetherSaysNothingOfAnEarlierTry(Code before, Code then, boolean unknown) {
+        Iterator<Code> codes = List.of(before, then).iterator();
+        first.hosts()
+                .get(0)
+                .serveOne(
+                        CallsGrpc.getSendTogetherMethod(),
+                        request -> SendTogetherResponse.newBuilder()
+                                .setStatus(Status.newBuilder().setCode(codes.next()))
+                                .build());
+
+        assertThatThrownBy(this::together)
+                .hasRootCauseInstanceOf(unknown ? ArgosyException.UnknownOutcome.class : ArgosyException.Refused.class)
+                .hasMessageContaining(then.name());
     }
 
     private String together() {

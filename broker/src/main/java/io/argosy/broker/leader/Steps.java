@@ -44,7 +44,7 @@ public final class Steps {
             } catch (RuntimeException e) {
                 if (failure == null) {
                     failure = e;
-                } else {
+                } else if (!e.equals(failure)) {
                     failure.addSuppressed(e);
                 }
             }

@@ -2,6 +2,7 @@ package io.argosy.broker.publish;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.proto.v1.SendTogetherResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.SendResultEntry;
@@ -29,6 +30,22 @@ public final class UnknownOutcome {
             entry.setStatus(told(entry.getStatus()));
         }
         return told.build().toByteString();
+    }
+
+    /**
+     * The same for messages that are sent together. That an input is in other hands stays: the leader says it only if
+     * the step was not taken.
+     */
+    public static ByteString ofTogether(ByteString response) {
+        SendTogetherResponse answer;
+        try {
+            answer = SendTogetherResponse.parseFrom(response);
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalArgumentException("no answer to messages sent together", e);
+        }
+        return answer.getStatus().getCode() == Code.INVALID_RECEIPT_HANDLE
+                ? response
+                : answer.toBuilder().setStatus(told(answer.getStatus())).build().toByteString();
     }
 
     private static Status told(Status status) {

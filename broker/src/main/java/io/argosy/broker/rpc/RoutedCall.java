@@ -142,7 +142,11 @@ final class RoutedCall {
 
     /** One message of the answer; only for the attempt that answers. */
     void answer(ByteString response) {
-        call.next(outcomeUnknown && sends() ? UnknownOutcome.of(response) : response);
+        if (outcomeUnknown && method.messages() == Messages.IN) {
+            call.next(sends() ? UnknownOutcome.of(response) : UnknownOutcome.ofTogether(response));
+        } else {
+            call.next(response);
+        }
     }
 
     /** Answers a call whose hold is over (client-plane 2). */

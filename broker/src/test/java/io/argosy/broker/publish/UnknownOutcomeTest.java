@@ -3,11 +3,13 @@ package io.argosy.broker.publish;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.proto.v1.SendTogetherResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.proto.v2.Status;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 final class UnknownOutcomeTest {
@@ -31,5 +33,18 @@ final class UnknownOutcomeTest {
         assertThat(told.getEntries(0)).isEqualTo(answer.getEntries(0));
         assertThat(told.getEntries(1).getStatus().getCode()).isEqualTo(Code.PROXY_TIMEOUT);
         assertThat(told.getEntries(1).getStatus().getMessage()).contains(code.name(), "why");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"OK, OK", "INVALID_RECEIPT_HANDLE, INVALID_RECEIPT_HANDLE", "TOPIC_NOT_FOUND, PROXY_TIMEOUT"})
+    void norOfMessagesSentTogether(Code said, Code told) throws InvalidProtocolBufferException {
+        SendTogetherResponse answer = SendTogetherResponse.newBuilder()
+                .setStatus(Status.newBuilder().setCode(said))
+                .build();
+
+        assertThat(SendTogetherResponse.parseFrom(UnknownOutcome.ofTogether(answer.toByteString()))
+                        .getStatus()
+                        .getCode())
+                .isEqualTo(told);
     }
 }

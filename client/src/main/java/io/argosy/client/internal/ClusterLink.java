@@ -139,8 +139,26 @@ public final class ClusterLink implements AutoCloseable {
             String what,
             Duration timeout,
             Function<R, io.argosy.proto.v2.Status> status) {
+        return ask(target, method, request, caller, what, timeout, status, () -> {});
+    }
+
+    /** @param mayBeDone as {@link Reply#mayBeDone} */
+    public <Q, R> CompletableFuture<R> ask(
+            Target target,
+            MethodDescriptor<Q, R> method,
+            Q request,
+            ClientIdentity caller,
+            String what,
+            Duration timeout,
+            Function<R, io.argosy.proto.v2.Status> status,
+            Runnable mayBeDone) {
         CompletableFuture<R> result = new CompletableFuture<>();
         call(target, method, request, caller, what, nanoTime() + timeout.toNanos(), status, new Reply<R>() {
+            @Override
+            public void mayBeDone() {
+                mayBeDone.run();
+            }
+
             @Override
             public void answered(R answer) {
                 io.argosy.proto.v2.Status said = status.apply(answer);

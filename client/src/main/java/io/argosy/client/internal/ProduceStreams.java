@@ -310,12 +310,13 @@ public final class ProduceStreams implements AutoCloseable {
         for (Delivery delivery : carried) {
             stream.putDown(delivery);
             delivery.last = why;
+            Kind ifRefused = delivery.maybeDone ? Kind.UNKNOWN_OUTCOME : Kind.REFUSED;
             delivery.maybeDone |= !Explain.neverConnected(status);
             switch (status.getCode()) {
                 case UNIMPLEMENTED, UNAUTHENTICATED, PERMISSION_DENIED, INVALID_ARGUMENT ->
                     fail(
                             delivery,
-                            new CallFailure(Kind.REFUSED, 0, delivery.what() + " was refused: " + why.getMessage()));
+                            new CallFailure(ifRefused, 0, delivery.what() + " was refused: " + why.getMessage()));
                 case RESOURCE_EXHAUSTED -> waitLonger(delivery);
                 default -> dispatch(List.of(delivery));
             }
