@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Users with quotas, and others beside them, in one cluster. */
+/** Users with quotas, and others beside them, in one cluster. Each test has a user of its own to hold back. */
 @Timeout(180)
 class QuotasTest {
 
@@ -64,6 +64,11 @@ class QuotasTest {
             settings.addUsers(user.setSuperuser(true).addSecrets(keeper.seal(SECRET.getBytes(UTF_8), random)));
         }
         new SharedTable(cluster, 1).replace(settings.build());
+        // The first official client in a JVM is slow, so a patient one begins.
+        OfficialOrders quiet = new OfficialOrders(cluster.endpoints(), "quiet", SECRET);
+        try (Producer producer = quiet.producer()) {
+            quiet.send(producer, 0, 1);
+        }
     }
 
     @AfterAll
@@ -95,7 +100,6 @@ class QuotasTest {
     void aNoisyUserIsHeldBackAndAQuietOneIsNot() throws Exception {
         OfficialOrders noisy = new OfficialOrders(cluster.endpoints(), "noisy", SECRET, USUAL_TIMEOUT);
         OfficialOrders quiet = new OfficialOrders(cluster.endpoints(), "quiet", SECRET);
-        // The patient one begins: the first client in a JVM is slow.
         try (Producer few = quiet.producer();
                 Producer many = noisy.producer()) {
             List<CompletableFuture<?>> flood = new ArrayList<>();
@@ -168,7 +172,8 @@ class QuotasTest {
     @Test
     void aUserHasSoManyConnectionsAndIsToldSo() throws Exception {
         OfficialOrders narrow = new OfficialOrders(cluster.endpoints(), "narrow", SECRET, USUAL_TIMEOUT);
-        try (Producer first = narrow.producer()) {
+        OfficialOrders patient = new OfficialOrders(cluster.endpoints(), "narrow", SECRET);
+        try (Producer first = patient.producer()) {
             narrow.send(first, 0, 1);
             try (Producer second = narrow.producer()) {
                 assertThatThrownBy(() -> narrow.send(second, 1, 2))
@@ -176,7 +181,7 @@ class QuotasTest {
             }
             narrow.send(first, 2, 3);
         }
-        try (Producer third = narrow.producer()) {
+        try (Producer third = patient.producer()) {
             await().atMost(PATIENCE).ignoreExceptions().until(() -> {
                 narrow.send(third, 3, 4);
                 return true;

@@ -382,11 +382,12 @@ final class RefusedChangesTest {
     }
 
     private static void sideBySide(Runnable... checks) {
-        AtOnce.ask(List.of(checks), check -> {
+        assertThat(AtOnce.ask(List.of(checks), check -> {
                     check.run();
                     return check;
-                })
-                .forEach(Supplier::get);
+                }))
+                .map(Supplier::get)
+                .containsExactly(checks);
     }
 
     /** A command that has only the options. */

@@ -92,12 +92,13 @@ class SnapshotTakeoverTest {
         committedIndex = deposed.appliedIndex();
         network.cut(deposed.id);
         for (int i = 1; i <= UNCOMMITTED_ENTRIES; i++) {
-            propose(deposed, "never committed " + FILLER);
+            assertThat(propose(deposed, "never committed " + FILLER)).isNotDone();
             long index = committedIndex + i;
             stepUntil("the entry is written", () -> deposed.store.log().lastIndex() == index);
         }
 
-        leader = electAmong(nodes.stream().filter(node -> node != deposed).toList());
+        leader = electAmong(
+                nodes.stream().filter(node -> !node.id.equals(deposed.id)).toList());
         for (int i = 0; i < 2 * UNCOMMITTED_ENTRIES; i++) {
             commit(leader, "committed " + FILLER);
         }
