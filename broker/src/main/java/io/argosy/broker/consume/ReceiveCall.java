@@ -159,7 +159,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
         numbered.ifPresent(attempt -> opened.lastAnswers.came(clientId, poll, attempt));
         if (autoRenew && !isGivenUp(opened)) {
             // The receives of older clients of ours look alike.
-            opened.lastAnswers.asksAgain(clientId, poll, attemptKey, askedNanos, !repeats || poll >= 0);
+            opened.lastAnswers.asksAgain(clientId, poll, attemptKey, askedNanos, !repeats || poll >= 0, sink.way());
             if (replica > 0) {
                 consuming.term().oneAddress().asks(clientId);
             }
@@ -286,7 +286,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
             subscription.held.leaves(handOut, replica);
         }
         if (autoRenew) {
-            opened.lastAnswers.handedOut(clientId, poll, handOut, repeats);
+            opened.lastAnswers.handedOut(clientId, poll, handOut, repeats, sink.way());
         }
         deliver(handOut);
         return true;

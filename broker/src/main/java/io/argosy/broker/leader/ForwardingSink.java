@@ -39,6 +39,11 @@ public abstract class ForwardingSink implements ResponseSink {
     }
 
     @Override
+    public Object way() {
+        return sink.way();
+    }
+
+    @Override
     public boolean cancelled() {
         return sink.cancelled();
     }

@@ -29,8 +29,11 @@ public final class LastAnswers {
     /** As many receives as our push consumer can have at a time. */
     private static final int POLLS_MAX = 64;
 
-    /** @param repeats the client asks again for what it did not get */
-    private record Given(HandOut handOut, long sinceNanos, boolean repeats) {}
+    /**
+     * @param repeats the client asks again for what it did not get
+     * @param way by which it left
+     */
+    private record Given(HandOut handOut, long sinceNanos, boolean repeats, Object way) {}
 
     private final EventLoop loop;
     private final InstantSource clock;
@@ -103,10 +106,10 @@ public final class LastAnswers {
      * @param poll which of its assignments it is: each asks for itself
      * @param repeats it asks again for what it did not get
      */
-    public void handedOut(String clientId, int poll, HandOut handOut, boolean repeats) {
+    public void handedOut(String clientId, int poll, HandOut handOut, boolean repeats, Object way) {
         unconfirmed
                 .computeIfAbsent(clientId, first -> new HashMap<>())
-                .put(poll, new Given(handOut, loop.nanoTime(), repeats));
+                .put(poll, new Given(handOut, loop.nanoTime(), repeats, way));
     }
 
     /**
@@ -116,8 +119,9 @@ public final class LastAnswers {
      * @param attemptKey of this request
      * @param askedNanos when it asked
      * @param apart whether the client's other receives have other numbers: else one of them proves nothing of the other
+     * @param way by which it asks: if that is another one, the end of the first may not be noticed yet
      */
-    public void asksAgain(String clientId, int poll, long attemptKey, long askedNanos, boolean apart) {
+    public void asksAgain(String clientId, int poll, long attemptKey, long askedNanos, boolean apart, Object way) {
         Map<Integer, Given> last = unconfirmed.getOrDefault(clientId, Map.of());
         Given given = last.get(poll);
         if (given == null) {
@@ -131,7 +135,7 @@ public final class LastAnswers {
             return;
         }
         last.remove(poll);
-        if (given.handOut.isLate(askedNanos)) {
+        if (given.handOut.isLate(askedNanos) || (!given.way.equals(way) && mayBeLostWithItsWay(given))) {
             doubt(given);
         } else {
             arrived.add(given);
@@ -166,10 +170,12 @@ public final class LastAnswers {
     boolean disconnected(String clientId) {
         Map<Integer, Given> last =
                 Optional.ofNullable(unconfirmed.remove(clientId)).orElse(Map.of());
-        last.values().stream()
-                .filter(given -> !given.repeats && loop.nanoTime() - given.sinceNanos < END_NOTICED_NANOS)
-                .forEach(this::doubt);
+        last.values().stream().filter(this::mayBeLostWithItsWay).forEach(this::doubt);
         return !last.isEmpty();
+    }
+
+    private boolean mayBeLostWithItsWay(Given given) {
+        return !given.repeats && loop.nanoTime() - given.sinceNanos < END_NOTICED_NANOS;
     }
 
     /** The client has said goodbye, or fallen silent. */

@@ -51,6 +51,11 @@ final class LocalSink implements ResponseSink {
     }
 
     @Override
+    public Object way() {
+        return lane;
+    }
+
+    @Override
     public boolean cancelled() {
         return attempt.abandoned;
     }

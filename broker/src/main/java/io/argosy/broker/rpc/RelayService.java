@@ -414,6 +414,11 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         }
 
         @Override
+        public Object way() {
+            return incoming;
+        }
+
+        @Override
         public boolean cancelled() {
             return abandoned;
         }

@@ -67,6 +67,8 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
     int queueCount = 3;
     /** The group is above the level of the first release. */
     boolean attemptsEnd;
+
+    private String way = "";
     /** Happens once, as soon as the leader has seen where a queue ends. */
     Runnable whenLooked = () -> {};
 
@@ -269,12 +271,18 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
         return receive(group).clearInvisibleDuration().setAutoRenew(true);
     }
 
+    /** Receives come by another connection from now on, and the end of the last one is not noticed. */
+    void reconnect() {
+        way += "another";
+    }
+
     Sink call(String client, ReceiveMessageRequest.Builder request) {
         return call(client(client), request);
     }
 
     Sink call(CallContext context, ReceiveMessageRequest.Builder request) {
         Sink sink = new Sink();
+        sink.way = way;
         consuming.receiveMessage().handle(context, request.build().toByteString(), sink);
         loop.settle();
         return sink;
@@ -343,10 +351,16 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
         final List<ByteString> responses = new ArrayList<>();
         volatile boolean completed;
         volatile boolean notLeader;
+        String way = "";
         private boolean cancelled;
         private final List<Runnable> onCancel = new ArrayList<>();
         private final ClientMethod method;
         private final ByteString request;
+
+        @Override
+        public Object way() {
+            return way;
+        }
 
         /** Of a receive. */
         Sink() {

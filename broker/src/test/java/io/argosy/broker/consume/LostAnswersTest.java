@@ -38,6 +38,21 @@ class LostAnswersTest {
         assertThat(next.attempt(0)).isEqualTo(1);
     }
 
+    /** A replica that loses the leader ends the receive itself, and the next one may be faster than that news. */
+    @Test
+    void aRequestByAnotherWayProvesNothing() {
+        f.publish(0, 3);
+        Sink lost = f.call("c1", push("g"));
+
+        f.reconnect();
+        f.call("c1", push("g")).cancel();
+        f.pass(2_000);
+        f.connectionBreaks("c1");
+        f.pass(29_000);
+
+        assertThat(f.call("c2", push("g")).ids()).isEqualTo(lost.ids());
+    }
+
     @Test
     void whoAskedAgainHadItsMessagesAndKeepsThem() {
         f.publish(0, 3);
