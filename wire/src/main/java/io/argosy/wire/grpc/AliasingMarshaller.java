@@ -3,6 +3,7 @@ package io.argosy.wire.grpc;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -34,7 +35,9 @@ public final class AliasingMarshaller<T extends Message> implements MethodDescri
     @SuppressWarnings("unchecked") // The prototype's parser makes messages of the prototype's class.
     public T parse(InputStream stream) {
         try {
-            CodedInputStream in = CodedInputStream.newInstance(readFully(stream));
+            // Protobuf makes views only of bytes that it knows will not change.
+            CodedInputStream in =
+                    UnsafeByteOperations.unsafeWrap(readFully(stream)).newCodedInput();
             in.enableAliasing(true);
             T message = (T) prototype.getParserForType().parseFrom(in);
             in.checkLastTagWas(0);
