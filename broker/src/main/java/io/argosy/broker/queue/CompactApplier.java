@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link Family#PRODUCERS}, big endian: producer (8), topic id (4), queue id (4) to version 1 (1), time (8),
  * sequence (8), base offset or first ticket (8; -1 if its message groups were misplaced), log index of the entry (8).
- * From feature level 10 on it is version 2, with the counter of the first message id (4) at the end.
+ * From feature level 10 on it is version 2, with the newest id counter of a batch (4) at the end.
  */
 public final class CompactApplier implements CommandApplier {
 
@@ -79,11 +79,7 @@ public final class CompactApplier implements CommandApplier {
         this.topics = topics;
         this.queues = queues;
         this.features = features;
-        topics.onReturn((topicId, renamed, entryTimeMillis) -> {
-            if (renamed || !features.isOn(Feature.REPETITIONS_BY_ID)) {
-                forgetProducersOf(topicId);
-            }
-        });
+        topics.onReturn((topicId, renamed, entryTimeMillis) -> topicReturned(topicId, renamed));
         load(store);
     }
 
@@ -192,7 +188,7 @@ public final class CompactApplier implements CommandApplier {
 
     /** The counter goes round. */
     private boolean hasNewerIds(CompactBatch batch, int row) {
-        long known = sequences.firstId(row);
+        long known = sequences.idCounter(row);
         return known != ProducerSequences.ID_UNKNOWN && batch.idCounter() - (int) known > 0;
     }
 
@@ -242,8 +238,9 @@ public final class CompactApplier implements CommandApplier {
 
     private void remember(long logIndex, CompactBatch batch, long base, long timeMillis) {
         boolean withId = features.isOn(Feature.REPETITIONS_BY_ID);
-        long firstId = withId ? batch.idCounter() : ProducerSequences.ID_UNKNOWN;
-        sequences.put(batch.producer(), batch.topicId(), batch.queueId(), batch.sequence(), firstId, base, timeMillis);
+        long idCounter = withId ? newestId(batch) : ProducerSequences.ID_UNKNOWN;
+        sequences.put(
+                batch.producer(), batch.topicId(), batch.queueId(), batch.sequence(), idCounter, base, timeMillis);
         ByteBuffer value = ByteBuffer.allocate(withId ? VERSION_2_BYTES : VERSION_1_BYTES)
                 .put((byte) (withId ? 2 : 1))
                 .putLong(timeMillis)
@@ -251,10 +248,18 @@ public final class CompactApplier implements CommandApplier {
                 .putLong(base)
                 .putLong(logIndex);
         if (withId) {
-            value.putInt(batch.idCounter());
+            value.putInt((int) idCounter);
         }
         writes.add(new Write(key(batch.producer(), batch.topicId(), batch.queueId()), value.array()));
         forgetOld(timeMillis);
+    }
+
+    /** A batch that was meant for another queue first has older ids than those before it. */
+    private int newestId(CompactBatch batch) {
+        int row = sequences.find(batch.producer(), batch.topicId(), batch.queueId());
+        boolean older =
+                row >= 0 && sequences.idCounter(row) != ProducerSequences.ID_UNKNOWN && !hasNewerIds(batch, row);
+        return older ? (int) sequences.idCounter(row) : batch.idCounter();
     }
 
     private void forgetOld(long nowMillis) {
@@ -263,10 +268,12 @@ public final class CompactApplier implements CommandApplier {
         }
     }
 
-    /** Producers count by the topic's name. Under another one a new batch must not pass for a repetition. */
-    private void forgetProducersOf(int topicId) {
+    /** Producers count by the topic's name, and perhaps from 1 again: a new batch must not pass for a repetition. */
+    private void topicReturned(int topicId, boolean renamed) {
         for (int row : sequences.rowsOf(topicId)) {
-            forget(row);
+            if (renamed || sequences.idCounter(row) == ProducerSequences.ID_UNKNOWN) {
+                forget(row);
+            }
         }
     }
 

@@ -25,7 +25,7 @@ final class ProducerSequences {
     private int[] topicIds = new int[ROWS_MIN];
     private int[] queueIds = new int[ROWS_MIN];
     private long[] sequences = new long[ROWS_MIN];
-    private long[] firstIds = new long[ROWS_MIN];
+    private long[] idCounters = new long[ROWS_MIN];
     private long[] baseOffsets = new long[ROWS_MIN];
     private long[] timesMillis = new long[ROWS_MIN];
     private int[] older = new int[ROWS_MIN];
@@ -85,9 +85,9 @@ final class ProducerSequences {
         return sequences[row];
     }
 
-    /** The counter in the id of the batch's first message, or {@link #ID_UNKNOWN}. */
-    long firstId(int row) {
-        return firstIds[row];
+    /** The newest of the producer's batches for the queue, or {@link #ID_UNKNOWN}. */
+    long idCounter(int row) {
+        return idCounters[row];
     }
 
     long baseOffset(int row) {
@@ -95,7 +95,7 @@ final class ProducerSequences {
     }
 
     /** Writes a row; it becomes the newest one. */
-    void put(long producer, int topicId, int queueId, long sequence, long firstId, long baseOffset, long timeMillis) {
+    void put(long producer, int topicId, int queueId, long sequence, long idCounter, long baseOffset, long timeMillis) {
         int row = find(producer, topicId, queueId);
         if (row == NONE) {
             row = newRow();
@@ -108,7 +108,7 @@ final class ProducerSequences {
             unlink(row);
         }
         sequences[row] = sequence;
-        firstIds[row] = firstId;
+        idCounters[row] = idCounter;
         baseOffsets[row] = baseOffset;
         timesMillis[row] = timeMillis;
         older[row] = newest;
@@ -158,7 +158,7 @@ final class ProducerSequences {
         topicIds = Arrays.copyOf(topicIds, rows);
         queueIds = Arrays.copyOf(queueIds, rows);
         sequences = Arrays.copyOf(sequences, rows);
-        firstIds = Arrays.copyOf(firstIds, rows);
+        idCounters = Arrays.copyOf(idCounters, rows);
         baseOffsets = Arrays.copyOf(baseOffsets, rows);
         timesMillis = Arrays.copyOf(timesMillis, rows);
         older = Arrays.copyOf(older, rows);

@@ -61,7 +61,7 @@ class ProducerSequencesTest {
             assertThat(row).isEqualTo(-1);
         } else {
             assertThat(sequences.sequence(row)).isEqualTo(expected.sequence);
-            assertThat(sequences.firstId(row)).isEqualTo(-expected.sequence);
+            assertThat(sequences.idCounter(row)).isEqualTo(-expected.sequence);
             assertThat(sequences.baseOffset(row)).isEqualTo(expected.baseOffset);
         }
     }

@@ -297,6 +297,33 @@ final class UndoTest {
         assertThat(messages(ORDERS)).isEqualTo(2);
     }
 
+    @Test
+    void whatWasRememberedBelowLevelTenIsForgottenAtTheReturn() {
+        leader.commit(new RaiseLevel(NOW, 9));
+        send(1, 100);
+        leader.commit(new RaiseLevel(NOW, 10));
+        delete("orders");
+        topic(ORDERS, Step.BACK, "orders");
+
+        send(1, 200);
+
+        assertThat(messages(ORDERS)).isEqualTo(2);
+    }
+
+    /** A batch that comes from a broker group that is down has a new sequence number, and its old ids. */
+    @Test
+    void aLateCopyIsKnownBehindABatchWithOlderIds() {
+        leader.commit(new RaiseLevel(NOW, Feature.LEVEL_KNOWN));
+        send(5, 200);
+        send(6, 100);
+        restart();
+
+        send(5, 200);
+        send(6, 100);
+
+        assertThat(messages(ORDERS)).isEqualTo(2);
+    }
+
     private void send(long sequence, int idCounter) {
         CompactBatchBuilder batch = new CompactBatchBuilder(new byte[8], "there");
         batch.add(ByteBuffer.allocate(1));
