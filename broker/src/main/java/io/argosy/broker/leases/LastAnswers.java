@@ -107,9 +107,13 @@ public final class LastAnswers {
      * @param repeats it asks again for what it did not get
      */
     public void handedOut(String clientId, int poll, HandOut handOut, boolean repeats, Object way) {
-        unconfirmed
+        Given before = unconfirmed
                 .computeIfAbsent(clientId, first -> new HashMap<>())
                 .put(poll, new Given(handOut, loop.nanoTime(), repeats, way));
+        // Two polls waited side by side, and the client has left one of them behind.
+        if (before != null && !handOut.repeated() && wentAnotherWay(before, way)) {
+            doubt(before);
+        }
     }
 
     /**
@@ -135,7 +139,7 @@ public final class LastAnswers {
             return;
         }
         last.remove(poll);
-        if (given.handOut.isLate(askedNanos) || (!given.way.equals(way) && mayBeLostWithItsWay(given))) {
+        if (given.handOut.isLate(askedNanos) || wentAnotherWay(given, way)) {
             doubt(given);
         } else {
             arrived.add(given);
@@ -172,6 +176,10 @@ public final class LastAnswers {
                 Optional.ofNullable(unconfirmed.remove(clientId)).orElse(Map.of());
         last.values().stream().filter(this::mayBeLostWithItsWay).forEach(this::doubt);
         return !last.isEmpty();
+    }
+
+    private boolean wentAnotherWay(Given given, Object way) {
+        return !given.way.equals(way) && mayBeLostWithItsWay(given);
     }
 
     private boolean mayBeLostWithItsWay(Given given) {

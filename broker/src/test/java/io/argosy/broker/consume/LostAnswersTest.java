@@ -54,6 +54,21 @@ class LostAnswersTest {
     }
 
     @Test
+    void anAnswerToAPollThatWasLeftBehindIsInDoubtToo() {
+        Sink left = f.call("c1", push("g"));
+        f.reconnect();
+        Sink next = f.call("c1", push("g"));
+        f.publish(0, 1);
+        f.publish(0, 1);
+        assertThat(next.ids()).hasSize(1);
+
+        f.call("c1", push("g")).cancel();
+        f.pass(31_000);
+
+        assertThat(f.call("c2", push("g")).ids()).isEqualTo(left.ids());
+    }
+
+    @Test
     void whoAskedAgainHadItsMessagesAndKeepsThem() {
         f.publish(0, 3);
         f.call("c1", push("g"));
