@@ -35,7 +35,7 @@ final class DeliveredMessage extends ReceivedMessage {
 
     @Override
     public ByteBuffer bodyBuffer() {
-        return message.getBody().asReadOnlyByteBuffer();
+        return message.getBody().asReadOnlyByteBuffer().slice();
     }
 
     @Override

@@ -59,7 +59,7 @@ final class StoredMessage extends ReceivedMessage {
 
     @Override
     public ByteBuffer bodyBuffer() {
-        return message().getBody().asReadOnlyByteBuffer();
+        return message().getBody().asReadOnlyByteBuffer().slice();
     }
 
     @Override

@@ -46,7 +46,9 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class Together {
 
-    /** The cluster knows a repetition for a minute. */
+    /** So long the cluster knows a repetition. */
+    private static final Duration REPETITION_KNOWN = Duration.ofMinutes(1);
+
     private static final Duration TIMEOUT_MAX = Duration.ofSeconds(50);
 
     /** What all of one producer's have in common. */
@@ -63,6 +65,7 @@ public final class Together {
     /** The same for each attempt, so that the cluster knows a repetition. */
     private Optional<CompletableFuture<Outputs>> outputs = Optional.empty();
 
+    private volatile long firstSentNanos;
     private volatile boolean maybeStored;
 
     private record Input(String group, ReceivedMessage message) {}
@@ -126,11 +129,12 @@ public final class Together {
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(told(ArgosyException.of(failure))));
     }
 
-    /** That the last attempt did nothing says nothing of earlier ones, unless an input is in other hands. */
+    /** That the last attempt did nothing says nothing of earlier ones, unless an input is in other hands while the cluster would know a repetition. */
     private RuntimeException told(RuntimeException failure) {
+        boolean known = origin.link.nanoTime() - firstSentNanos < REPETITION_KNOWN.toNanos();
         return maybeStored
                         && failure instanceof ArgosyException last
-                        && last.code() != Code.INVALID_RECEIPT_HANDLE_VALUE
+                        && !(known && last.code() == Code.INVALID_RECEIPT_HANDLE_VALUE)
                         && !(last instanceof ArgosyException.UnknownOutcome || last instanceof ArgosyException.Closed)
                 ? new ArgosyException.UnknownOutcome(
                         "an earlier attempt may have stored the messages; last: " + last.getMessage(), last.code())
@@ -169,6 +173,9 @@ public final class Together {
     }
 
     private CompletableFuture<List<SendReceipt>> send(Outputs made) {
+        if (!maybeStored) {
+            firstSentNanos = origin.link.nanoTime();
+        }
         SendTogetherRequest.Builder request = made.request.toBuilder();
         for (Input input : inputs) {
             request.addSettled(SettledMessage.newBuilder()

@@ -62,6 +62,7 @@ final class ConsumersTest {
             List<ReceivedMessage> messages = consumer.receive(10, INVISIBLE);
 
             assertThat(messages).extracting(m -> new String(m.body(), UTF_8)).containsExactly("a", "b");
+            assertThat(messages).allMatch(m -> m.bodyBuffer().position() == 0);
             assertThat(messages.get(0).deliveryAttempt()).isEqualTo(1);
             consumer.ack(messages);
         }

@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -244,6 +245,27 @@ final class DeadGroupTest {
         assertThatThrownBy(this::together)
                 .hasRootCauseInstanceOf(unknown ? ArgosyException.UnknownOutcome.class : ArgosyException.Refused.class)
                 .hasMessageContaining(then.name());
+    }
+
+    @Test
+    void afterAMinuteAnInputInOtherHandsSaysNothingEither() {
+        AtomicReference<Code> code = new AtomicReference<>(Code.PROXY_TIMEOUT);
+        first.hosts()
+                .get(0)
+                .serveOne(
+                        CallsGrpc.getSendTogetherMethod(),
+                        request -> SendTogetherResponse.newBuilder()
+                                .setStatus(Status.newBuilder().setCode(code.get()))
+                                .build());
+        Together step = producer.together().add(Message.of("t", new byte[1]));
+        CompletableFuture<?> lost = step.sendAsync();
+        time.pass(Duration.ofSeconds(61));
+        assertThat(lost).isCompletedExceptionally();
+
+        code.set(Code.INVALID_RECEIPT_HANDLE);
+
+        assertThatThrownBy(() -> time.await(step.sendAsync()))
+                .hasRootCauseInstanceOf(ArgosyException.UnknownOutcome.class);
     }
 
     private String together() {
