@@ -129,7 +129,10 @@ public final class Together {
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(told(ArgosyException.of(failure))));
     }
 
-    /** That the last attempt did nothing says nothing of earlier ones, unless an input is in other hands while the cluster would know a repetition. */
+    /**
+     * That the last attempt did nothing says nothing of earlier ones, unless an input is in other hands while the
+     * cluster would know a repetition.
+     */
     private RuntimeException told(RuntimeException failure) {
         boolean known = origin.link.nanoTime() - firstSentNanos < REPETITION_KNOWN.toNanos();
         return maybeStored

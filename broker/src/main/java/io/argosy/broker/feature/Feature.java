@@ -67,7 +67,8 @@ public enum Feature {
 
     /** Our own client sends messages that wait, or are in order, in compact batches. */
     BATCH_VERSION_2(9, "batches that wait or keep an order"),
-    /** A batch with new message ids is never taken for a repetition, so a topic that comes back can keep its producers. */
+
+    /** A batch with new message ids is no repetition, so a topic that comes back can keep its producers. */
     REPETITIONS_BY_ID(10, "repetitions known by their ids");
 
     /** Of the first format, which brought no feature. */

@@ -56,7 +56,7 @@ public final class Steps {
 
     private Optional<Runnable> decide() {
         synchronized (lock) {
-            underWay = false;
+            underWay = false; // Also if the decision throws.
             Optional<Runnable> step = next.get();
             underWay = step.isPresent();
             return step;
