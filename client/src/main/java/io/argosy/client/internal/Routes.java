@@ -126,7 +126,7 @@ final class Routes {
         }
         Learned known = learned.get(topic);
         long now = link.nanoTime();
-        if (known == null || known.queues(group) >= count) {
+        if (known == null || known.queues(group) == count) {
             told.put(key, new Count(count, now));
         } else if (before == null || now - before.askedNanos >= AGAIN_NANOS) {
             // Until the route tells the same, it stays news.

@@ -78,6 +78,9 @@ final class ProduceService implements Incoming<BatchIn> {
             return refusal(Code.PROXY_TIMEOUT);
         }
         CompactBatch open = CompactBatch.of(ByteBuffer.wrap(request.bytes(), batch.at(), batch.sizeBytes()));
+        if (group.queuesMax > 0 && open.queueId() >= group.queuesMax) {
+            return refusal(Code.TOPIC_NOT_FOUND);
+        }
         if (open.hasGroups()) {
             Code code = group.sent.store(open);
             return refusal(unknown ? Code.PROXY_TIMEOUT : code);
@@ -90,6 +93,7 @@ final class ProduceService implements Incoming<BatchIn> {
                 : ProduceOutcome.newBuilder()
                         .setCode(Code.OK_VALUE)
                         .setBaseOffset(base)
+                        .setQueueCount(group.queuesMax)
                         .setTopicId(StoredLog.TOPIC_ID);
     }
 

@@ -31,6 +31,7 @@ public final class SimulatedGroup {
     final StoredLog log = new StoredLog();
     final SendLog sent;
     final Deliveries deliveries;
+    int queuesMax;
     private int leader;
     private long term;
     private int batchVersion;
@@ -70,6 +71,11 @@ public final class SimulatedGroup {
     /** The next sends get these codes, one each, and store nothing. */
     public void answerSendsWith(Code... codes) {
         nextCodes.addAll(List.of(codes));
+    }
+
+    /** Whatever routes say, batches for other queues are refused. */
+    public void hasOnlyQueues(int count) {
+        queuesMax = count;
     }
 
     Optional<Code> nextCode() {

@@ -13,6 +13,7 @@ import io.argosy.client.internal.send.LaneSender;
 import io.argosy.client.internal.send.MissingQueue;
 import io.argosy.client.internal.send.Partition;
 import io.argosy.client.internal.send.SendOrigin;
+import io.argosy.proto.v2.Code;
 import io.argosy.wire.batch.CompactBatchBuilder;
 import io.argosy.wire.batch.CompactBatchBuilder.Labels;
 import io.argosy.wire.batch.CompactBatchBuilder.Sealed;
@@ -24,6 +25,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -369,12 +371,19 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
             @Override
             public void refused(CallFailure failure, boolean maybeStored) {
                 batch.maybeStored |= maybeStored;
-                failed(failure);
+                // An undelete may have put a topic with fewer queues in the place of the one in the route.
+                boolean movable = failure.code() == Code.TOPIC_NOT_FOUND_VALUE && batch.goesAnywhere && !maybeStored;
+                if (!movable || !takeBack(request, batch, failure, from -> from.topic.firstBeside(from))) {
+                    failed(failure);
+                }
             }
 
             @Override
             public void failed(CallFailure failure) {
-                if (batch.stranded && takeBack(request, batch, failure)) {
+                // Its group may be back by now, or the others down as well.
+                if (batch.stranded
+                        && takeBack(
+                                request, batch, failure, from -> instead(batch).or(() -> Optional.of(from)))) {
                     return;
                 }
                 log.debug("batch failed queue={} messages={} reason={}", batch.backlog.ref, batch.count(), failure);
@@ -460,21 +469,27 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         consider(to);
     }
 
-    /** @return false if the batch has failed: its time is over, or the producer is closed */
-    private boolean takeBack(Request request, SendBatch batch, CallFailure failure) {
+    /** @return false if the batch has failed: it can go nowhere, its time is over, or the producer is closed */
+    private boolean takeBack(
+            Request request,
+            SendBatch batch,
+            CallFailure failure,
+            Function<QueueBacklog, Optional<QueueBacklog>> target) {
         AtomicBoolean moved = new AtomicBoolean();
         change(() -> {
             QueueBacklog from = batch.backlog;
             if (closed || failure.kind() == CallFailure.Kind.CLOSED || link.nanoTime() - batch.deadlineNanos >= 0) {
                 return;
             }
-            // Its group may be back by now, or the others down as well.
-            QueueBacklog to = instead(batch).orElse(from);
+            Optional<QueueBacklog> to = target.apply(from);
+            if (to.isEmpty()) {
+                return;
+            }
             arrived(request, batch);
             batch.stranded = false;
             batch.leftBefore = true;
             batch.maybeStored |= failure.kind() == CallFailure.Kind.UNKNOWN_OUTCOME;
-            move(batch, to);
+            move(batch, to.get());
             consider(from);
             moved.set(true);
         });

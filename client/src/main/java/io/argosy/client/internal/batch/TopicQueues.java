@@ -114,6 +114,15 @@ public final class TopicQueues {
         return Optional.of(next()).filter(other -> !isDown.test(other.queue.group()));
     }
 
+    /** Where messages go if the backlog's queue is gone: as long as there is a topic, it has this one. */
+    Optional<QueueBacklog> firstBeside(QueueBacklog backlog) {
+        return writable.stream()
+                .filter(first ->
+                        first.queue.queueId() == 0 && first.queue.group().equals(backlog.queue.group()))
+                .filter(first -> !first.equals(backlog))
+                .findFirst();
+    }
+
     /** Nothing waits, nothing is under way. */
     boolean isQuiet() {
         return busy == 0 && lingering.isEmpty();

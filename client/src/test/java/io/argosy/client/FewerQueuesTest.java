@@ -1,0 +1,67 @@
+package io.argosy.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.argosy.client.internal.Surroundings;
+import io.argosy.client.sim.SimulatedCluster;
+import io.argosy.client.sim.SimulatedGroup;
+import io.argosy.client.sim.SimulatedNetwork;
+import io.argosy.client.sim.VirtualTime;
+import java.time.Duration;
+import java.util.Random;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A topic is replaced by one with fewer queues, as by an undelete, while a producer knows the old route. */
+final class FewerQueuesTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(5);
+
+    private final VirtualTime time = new VirtualTime();
+    private final SimulatedNetwork network = new SimulatedNetwork(time, new Random(1));
+    private final SimulatedCluster cluster = new SimulatedCluster(network);
+    private final SimulatedGroup group = cluster.group("g1", 1);
+    private ArgosyClient client;
+    private Producer producer;
+
+    @BeforeEach
+    void replaceTheTopic() {
+        cluster.topic("t", 8);
+        client = ArgosyClient.builder()
+                .endpoints("g1-1")
+                .surroundings(new Surroundings(time, network, new Random(2)))
+                .build();
+        time.await(client.link().route("t", PATIENCE));
+        producer = client.producer().build();
+        group.hasOnlyQueues(2);
+    }
+
+    @Test
+    void noSendFailsThoughTheRouteStaysOld() {
+        for (int i = 0; i < 16; i++) {
+            SendReceipt receipt = time.await(producer.sendAsync(Message.of("t", new byte[1])));
+
+            assertThat(receipt.queue().queueId()).isLessThan(2);
+        }
+        assertThat(group.log().queue("t", 0).size() + group.log().queue("t", 1).size())
+                .isEqualTo(16);
+    }
+
+    @Test
+    void theRouteIsAskedForAtOnce() {
+        cluster.topic("t", 2);
+
+        time.await(producer.sendAsync(Message.of("t", new byte[1])));
+        time.pass(Duration.ofMillis(100));
+
+        assertThat(time.await(client.link().route("t", PATIENCE)).writable()).hasSize(2);
+    }
+
+    @Test
+    void aMessageThatAsksForAQueueGoesToNoOther() {
+        Message message = Message.builder("t", new byte[1]).queueIndex(5).build();
+
+        assertThatThrownBy(() -> time.await(producer.sendAsync(message)))
+                .hasRootCauseInstanceOf(ArgosyException.Refused.class);
+    }
+}
