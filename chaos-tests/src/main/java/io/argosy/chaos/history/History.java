@@ -380,13 +380,16 @@ public final class History {
 
     /**
      * One attempt more may have been counted while the leader changed. What is stuck may have been moved by an
-     * operator.
+     * operator. What a group has not finished when retention takes it becomes a letter at once.
      */
     private void mayBeLetter(Letter letter) {
         Block block = ledger.block(letter.id);
         int i = Ledger.index(letter.id);
         int times = block.times(letter.group, i);
-        if (block.isSent(i) && block.sort(i) != Sort.STUCK && times + 1 < letter.group.attempts()) {
+        if (block.isSent(i)
+                && block.sort(i) != Sort.STUCK
+                && !trims.mayHaveTaken(block, i)
+                && times + 1 < letter.group.attempts()) {
             anomalies.add(
                     Anomaly.LETTER_EARLY,
                     text(letter.id) + " of " + letter.group.title() + ", worked on " + times + " times",
@@ -405,7 +408,7 @@ public final class History {
         long[] count = new long[1];
         ledger.forEach((first, block) -> {
             for (int i = 0; i < Ledger.BLOCK; i++) {
-                if (!block.isSent(i) || !block.isThere(i)) {
+                if (!block.isSent(i) || !block.isThere(i) || trims.mayHaveTaken(block, i)) {
                     continue;
                 }
                 for (Group group : groups) {

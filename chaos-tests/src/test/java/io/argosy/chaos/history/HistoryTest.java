@@ -311,6 +311,19 @@ class HistoryTest {
         assertThat(story.history.anomalies().isEmpty()).isTrue();
     }
 
+    /** A group had the first one when its part of the log was deleted. The second one is still there. */
+    @Test
+    void whatRetentionTookMayBeADeadLetterAndIsNotWaitedFor() {
+        Story story = new Story().sent(0, Sort.ORDERED, 1).stored(0, 0, 2).ordinary(1, 1);
+        story.history.begins(0, 1);
+        story.found(1, 1).add(Fact.letter(Group.SIMPLE, 0)).add(Fact.letter(Group.SIMPLE, 1));
+
+        assertThat(story.history.awaited(GROUPS)).isZero();
+        story.history.finish(GROUPS, true);
+
+        assertThat(story.history.anomalies().count(Anomaly.LETTER_EARLY)).isEqualTo(1);
+    }
+
     /** It was recalled, delivered all the same, and then the log lost it. */
     @Test
     void whatRetentionTookIsJudgedByWhatGroupsGot() {
