@@ -99,9 +99,9 @@ final class TestCluster extends Cluster {
 
     static int freeBasePort() {
         for (int attempt = 0; attempt < 100; attempt++) {
-            // Of up to four test processes that run side by side each has its own hundreds.
-            int four = ThreadLocalRandom.current().nextInt(50, 80);
-            int base = (4 * four + Integer.getInteger("argosy.fork", 0) % 4) * PORTS_PER_CLUSTER;
+            // Of up to eight test processes that run side by side each has its own hundreds.
+            int eight = ThreadLocalRandom.current().nextInt(25, 40);
+            int base = (8 * eight + Integer.getInteger("argosy.fork", 0) % 8) * PORTS_PER_CLUSTER;
             if (allFree(base)) {
                 return base;
             }

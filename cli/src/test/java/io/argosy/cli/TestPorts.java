@@ -4,17 +4,17 @@ import io.argosy.embedded.DevPorts;
 import java.util.stream.IntStream;
 
 /**
- * Free ports for a cluster. Up to four processes test at once: each has its own hundreds, so that none takes what the
- * other found.
+ * Free ports for a cluster. Each process that tests has its own hundreds, so that none takes what another found. Maven
+ * numbers the processes of all modules together, and up to eight of them run at once.
  */
 public final class TestPorts {
 
     private TestPorts() {}
 
     public static DevPorts free() {
-        int process = Integer.getInteger("argosy.fork", 0) % 4;
-        return IntStream.range(0, 30)
-                .mapToObj(four -> DevPorts.from(20_000 + (4 * four + process) * 100))
+        int process = Integer.getInteger("argosy.fork", 0) % 8;
+        return IntStream.range(0, 15)
+                .mapToObj(eight -> DevPorts.from(20_000 + (8 * eight + process) * 100))
                 .filter(ports -> ports.taken().isEmpty())
                 .findFirst()
                 .orElseThrow();
