@@ -4,15 +4,17 @@ import io.argosy.broker.retention.Retention;
 import io.argosy.broker.state.BrokerStateMachine;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
  * What must be done now and then and may wait for the disk: makes the applied state durable, so that a restart replays
- * little (D10: every 256 MiB of applied log, and every minute if there is any), and lets go of old messages.
+ * little (D10: every 256 MiB of applied log, and every minute if there is any), and deletes old messages. Retention
+ * is checked on a timer and by bytes written, because a fast producer can fill the log between two timer ticks.
  */
 final class Housekeeping implements AutoCloseable {
 
@@ -23,13 +25,16 @@ final class Housekeeping implements AutoCloseable {
 
     private static final long CHECK_MILLIS = 500;
     private static final long RETENTION_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** The time that the log gets to drop segments before retention is checked again. */
+    private static final long DROP_MILLIS = 20;
 
     private final BrokerStateMachine machine;
     private final Retention retention;
     private final Runnable sample;
     private final LongSupplier nanoClock;
     private final Consumer<Throwable> onFatal;
-    private final ScheduledExecutorService thread;
+    private final ScheduledThreadPoolExecutor thread;
+    private final AtomicBoolean retentionRequested = new AtomicBoolean();
     private long flushedNanos;
     private long retentionNanos;
 
@@ -50,25 +55,49 @@ final class Housekeeping implements AutoCloseable {
         this.onFatal = onFatal;
         this.flushedNanos = nanoClock.getAsLong();
         this.retentionNanos = flushedNanos;
-        this.thread = Executors.newSingleThreadScheduledExecutor(task -> {
+        this.thread = new ScheduledThreadPoolExecutor(1, task -> {
             Thread keeper = new Thread(task, "housekeeping");
             keeper.setDaemon(true);
             return keeper;
         });
+        thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
     void start() {
         var unused = thread.scheduleWithFixedDelay(
-                () -> {
-                    try {
-                        check(nanoClock.getAsLong());
-                    } catch (RuntimeException | Error e) {
-                        onFatal.accept(e);
-                    }
-                },
-                CHECK_MILLIS,
-                CHECK_MILLIS,
-                TimeUnit.MILLISECONDS);
+                () -> runOrStop(() -> check(nanoClock.getAsLong())), CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        machine.onApplied(entries -> {
+            if (retention.isCheckDueAfter(entries) && retentionRequested.compareAndSet(false, true)) {
+                schedule(0, () -> {
+                    retentionRequested.set(false);
+                    checkRetention();
+                });
+            }
+        });
+    }
+
+    private void schedule(long delayMillis, Runnable task) {
+        try {
+            var unused = thread.schedule(() -> runOrStop(task), delayMillis, TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException e) {
+            // The replica is shutting down, and still applies its last entries.
+        }
+    }
+
+    private void runOrStop(Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException | Error e) {
+            onFatal.accept(e);
+        }
+    }
+
+    private void checkRetention() {
+        retentionNanos = nanoClock.getAsLong();
+        retention.check();
+        if (retention.isDropping()) {
+            schedule(DROP_MILLIS, this::checkRetention);
+        }
     }
 
     private void check(long nowNanos) {
@@ -79,8 +108,7 @@ final class Housekeeping implements AutoCloseable {
         }
         // A log at its limit that waits for its next look refuses messages meanwhile.
         if (retention.isShortOfSpace() || nowNanos - retentionNanos >= RETENTION_NANOS) {
-            retention.check();
-            retentionNanos = nowNanos;
+            checkRetention();
         }
     }
 

@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the log from growing for ever. {@link #check} is called every few seconds on a thread that may wait for the
- * disk; the rest is for any thread. The leader proposes trims, so that all replicas hide the same messages (D11); each
+ * Keeps the log from growing for ever. {@link #check} is called every few seconds, and whenever {@link
+ * #isCheckDueAfter} says so, on a thread that may wait for the disk; the rest is for any thread. The leader proposes trims, so that all replicas hide the same messages (D11); each
  * replica drops files for itself.
  *
  * <p>The log drops whole segments, and those of the replicas do not end at the same entries. So a trim by size takes
@@ -58,6 +58,9 @@ public final class Retention implements WriteGate {
 
     private static final long KEPT_BYTES_MAX = 256L << 20;
 
+    /** The log grows by at most this share of its maximum between two checks, whatever the write rate. */
+    private static final double CHECK_SHARE = 0.01;
+
     private static final int PROBE_BYTES = 64 << 10;
 
     private final RaftNode raft;
@@ -79,7 +82,15 @@ public final class Retention implements WriteGate {
     /** The last trim had to stop before messages that wait: the next one is not put off. */
     private volatile boolean stoppedShort;
 
+    /** {@link #CHECK_SHARE} in bytes; 0 until the first check has determined the maximum. */
+    private volatile long checkBytes;
+
+    // Applier thread only.
+    private long uncheckedBytes;
+    private long seenTrimIndex;
+
     private boolean shortOfSpace;
+    private boolean dropping;
     private long droppedUpTo;
     private long nextAgeCheckMillis;
 
@@ -138,14 +149,32 @@ public final class Retention implements WriteGate {
         return full;
     }
 
+    /**
+     * Counts applied entries. A check is due when the log has grown by 1% of its maximum, and when a trim was applied,
+     * because its segments can then be dropped. Applier thread.
+     */
+    public boolean isCheckDueAfter(List<Entry> applied) {
+        for (Entry entry : applied) {
+            uncheckedBytes += entry.frameBytes();
+        }
+        long trimIndex = queues.trimIndex();
+        if (uncheckedBytes < checkBytes && trimIndex == seenTrimIndex) {
+            return false;
+        }
+        uncheckedBytes = 0;
+        seenTrimIndex = trimIndex;
+        return true;
+    }
+
     /** Looks at the log and does what is due. One thread. */
     public void check() {
         RaftStatus status = raft.status();
         long logBytesMax = Math.max(1, config.room().logBytesMax(status.logBytes(), status.spareBytes()));
         double share = (double) status.logBytes() / logBytesMax;
+        checkBytes = (long) (CHECK_SHARE * logBytesMax);
         shortOfSpace = share >= config.trimShare();
         watch(status, share, logBytesMax);
-        boolean dropping = dropTrimmed(status, share);
+        dropping = dropTrimmed(status, share);
         if (!status.leading() || !shortOfSpace) {
             full(List.of());
         }
@@ -172,6 +201,11 @@ public final class Retention implements WriteGate {
     /** At the last {@link #check} old messages had to go for want of space: look again soon. Its thread. */
     public boolean isShortOfSpace() {
         return shortOfSpace;
+    }
+
+    /** Whether the last {@link #check} asked the log to drop segments; only the next check sees the result. Its thread. */
+    public boolean isDropping() {
+        return dropping;
     }
 
     private void watch(RaftStatus status, double share, long logBytesMax) {
@@ -248,7 +282,9 @@ public final class Retention implements WriteGate {
                 share >= config.trimHardShare() ? config.trimHardShare() - MARGIN_HARD : config.trimShare() - MARGIN;
         long excessBytes = status.logBytes() - (long) (down * logBytesMax);
         long oneTrimMax = Math.max((long) (ONE_TRIM_MAX * status.logBytes()), segmentBytes);
-        return raft.log().indexBehind(Math.min(excessBytes + segmentBytes, oneTrimMax));
+        long index = raft.log().indexBehind(Math.min(excessBytes + segmentBytes, oneTrimMax));
+        // If the previous trim dropped its segments in the meantime, the excess would be deleted a second time.
+        return raft.status().logBytes() < status.logBytes() ? 0 : index;
     }
 
     /** As far as the log may be trimmed without what topics keep. Those that are in the way take no new messages. */

@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -107,6 +108,29 @@ class RetentionTest {
 
         assertThat(leader.queues.minOffset(1, 0)).isEqualTo(5);
         assertThat(leader.queues.maxOffset(1, 0)).isEqualTo(10);
+    }
+
+    @Test
+    void aFastProducerIsNotRejectedAlthoughNoTimerFires() {
+        createTopic("orders", Duration.ofHours(2));
+        long logBytesMax = 400 * MESSAGE_BYTES;
+        Retention retention = retention(logBytesMax);
+        AtomicBoolean due = new AtomicBoolean();
+        leader.machine.onApplied(entries -> due.compareAndSet(false, retention.isCheckDueAfter(entries)));
+        int checks = 0;
+
+        for (int sent = 0; sent < 2000; sent++) {
+            publish(1);
+            while (due.getAndSet(false)) {
+                retention.check();
+                checks++;
+            }
+            assertThat(retention.closed()).isEmpty();
+            assertThat(leader.raft.status().logBytes()).isLessThan((long) (0.8 * logBytesMax));
+        }
+
+        assertThat(leader.raft.status().logBytes()).isGreaterThan(logBytesMax / 2);
+        assertThat(checks).as("not after every entry").isLessThan(1000);
     }
 
     /** @return their tickets */
