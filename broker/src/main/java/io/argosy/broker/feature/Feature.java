@@ -81,7 +81,10 @@ public enum Feature {
     TENANT_LIMITS(13, "quotas on topics and consumer groups, and the remoting-admin setting"),
 
     /** Offset message IDs of remoting clients name the topic, and mark delayed and half messages. */
-    OFFSET_IDS_WITH_TOPIC(13, "offset message IDs that name their topic");
+    OFFSET_IDS_WITH_TOPIC(13, "offset message IDs that name their topic"),
+
+    /** One log entry holds the small batches of many queues, and one row of the queue index holds several batches. */
+    MULTI_QUEUE_ENTRIES(14, "log entries with batches for many queues");
 
     /** Of the first format, which brought no feature. */
     public static final int LEVEL_FIRST = 1;

@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 public final class Layout {
 
     /** The highest one that this program opens; it opens all below as well. */
-    public static final int KNOWN = 13;
+    public static final int KNOWN = 14;
 
     private Layout() {}
 
