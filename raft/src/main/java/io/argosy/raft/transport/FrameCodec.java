@@ -1,5 +1,6 @@
 package io.argosy.raft.transport;
 
+import io.argosy.wire.grpc.ArrayView;
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.AppendRequest;
 import io.argosy.proto.v1.AppendResponse;
@@ -189,7 +190,7 @@ final class FrameCodec {
 
     /** The entries are views of the frame's bytes. */
     private static List<Entry> entries(AppendRequest append) throws BadFrameException {
-        ByteBuffer bytes = append.getEntries().asReadOnlyByteBuffer();
+        ByteBuffer bytes = ArrayView.of(append.getEntries());
         int count = append.getEntryCount();
         if (count < 0 || count > bytes.remaining() / Entry.HEADER_BYTES) {
             throw new BadFrameException(count + " entries in " + bytes.remaining() + " bytes");

@@ -19,7 +19,8 @@ import java.util.List;
  */
 final class OutFrame {
 
-    private static final int SCRATCH_BYTES_MAX = 8 << 10;
+    /** For headers, and for the rare payload that has no array. */
+    private static final int SCRATCH_BYTES = 1 << 10;
 
     private final byte[] prefix;
     private final List<Entry> entries;
@@ -74,21 +75,11 @@ final class OutFrame {
         if (entries.isEmpty()) {
             return;
         }
-        int payloadBytesMax = 0;
-        for (Entry entry : entries) {
-            payloadBytesMax = Math.max(payloadBytesMax, entry.payloadBytes());
-        }
-        byte[] scratch = new byte[Math.min(SCRATCH_BYTES_MAX, Entry.HEADER_BYTES + payloadBytesMax)];
+        byte[] scratch = new byte[SCRATCH_BYTES];
         for (Entry entry : entries) {
             entry.encodeHeader(ByteBuffer.wrap(scratch));
-            ByteBuffer payload = entry.payload();
-            int filled = Entry.HEADER_BYTES;
-            do {
-                int copied = Math.min(scratch.length - filled, payload.remaining());
-                payload.get(scratch, filled, copied);
-                target.write(scratch, 0, filled + copied);
-                filled = 0;
-            } while (payload.hasRemaining());
+            target.write(scratch, 0, Entry.HEADER_BYTES);
+            entry.writePayload(target, scratch);
         }
     }
 
