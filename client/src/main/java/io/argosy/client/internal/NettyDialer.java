@@ -1,6 +1,7 @@
 package io.argosy.client.internal;
 
 import io.argosy.wire.grpc.HostChannels;
+import io.argosy.wire.grpc.NetworkBuffers;
 import io.argosy.wire.tls.PemFiles;
 import io.argosy.wire.tls.PemText;
 import io.grpc.ManagedChannel;
@@ -64,7 +65,7 @@ final class NettyDialer implements Dialer {
 
     @Override
     public ManagedChannel dial(HostPort server) {
-        NettyChannelBuilder builder = HostChannels.to(server.host(), server.port())
+        NettyChannelBuilder builder = NetworkBuffers.configure(HostChannels.to(server.host(), server.port()))
                 .directExecutor()
                 .userAgent(USER_AGENT)
                 .initialFlowControlWindow(FLOW_CONTROL_WINDOW_BYTES)

@@ -1,6 +1,5 @@
 package io.argosy.raft.transport;
 
-import io.argosy.wire.grpc.ArrayView;
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.AppendRequest;
 import io.argosy.proto.v1.AppendResponse;
@@ -15,6 +14,7 @@ import io.argosy.proto.v1.VoteRequest;
 import io.argosy.proto.v1.VoteResponse;
 import io.argosy.raft.Entry;
 import io.argosy.raft.core.Message;
+import io.argosy.wire.grpc.ArrayView;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

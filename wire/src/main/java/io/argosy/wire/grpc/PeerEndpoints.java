@@ -40,7 +40,7 @@ public final class PeerEndpoints {
      * @param inboundBytesMax largest message it takes
      */
     public static NettyServerBuilder listener(InetSocketAddress listen, int inboundBytesMax) {
-        return NettyServerBuilder.forAddress(listen)
+        return NetworkBuffers.configure(NettyServerBuilder.forAddress(listen))
                 .directExecutor()
                 .initialFlowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                 .maxInboundMessageSize(inboundBytesMax)
@@ -86,7 +86,8 @@ public final class PeerEndpoints {
         NettyChannelBuilder builder = peer.isUnresolved()
                 ? HostChannels.to(peer.getHostString(), peer.getPort())
                 : NettyChannelBuilder.forAddress(peer);
-        return builder.usePlaintext()
+        return NetworkBuffers.configure(builder)
+                .usePlaintext()
                 .directExecutor()
                 .intercept(new OwnContext())
                 .initialFlowControlWindow(FLOW_CONTROL_WINDOW_BYTES)

@@ -1,5 +1,6 @@
 package io.argosy.wire.listener;
 
+import io.argosy.wire.grpc.LargeFrames;
 import io.argosy.wire.name.Addresses;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
@@ -29,6 +30,8 @@ public final class ClientConnection {
     private final UnreadResponses unread;
     private final @Nullable RequestGate gate;
     private final List<Runnable> whenClosed = new ArrayList<>();
+    private final Runnable enableLargeFrames;
+    private boolean hasLargeFrames;
     private boolean closed;
     private volatile String address = "";
     private volatile boolean elsewhere = true;
@@ -40,6 +43,11 @@ public final class ClientConnection {
 
     /** @param gate null without HTTP/2: then requests are counted before they become calls */
     ClientConnection(ClientLimits limits, @Nullable RequestGate gate) {
+        this(limits, gate, () -> {});
+    }
+
+    ClientConnection(ClientLimits limits, @Nullable RequestGate gate, Runnable enableLargeFrames) {
+        this.enableLargeFrames = enableLargeFrames;
         this.limits = limits;
         this.unread = new UnreadResponses(limits.endedStreams());
         this.gate = gate;
@@ -218,6 +226,22 @@ public final class ClientConnection {
             gate.widen(windowBytes);
         } catch (Http2Exception e) {
             throw new IllegalArgumentException("a window of " + windowBytes + " bytes is not possible", e);
+        }
+    }
+
+    /**
+     * Notes that a message of an authenticated caller has arrived. From the first large one on, the connection has
+     * {@link LargeFrames}, if the caller's share of the memory for them allows it. Runs on the connection's thread.
+     */
+    public void received(String caller, int sizeBytes) {
+        if (hasLargeFrames || sizeBytes <= RequestGate.WINDOW_BYTES) {
+            return;
+        }
+        ByteBudget share = shareOf(limits.largeFrames(), caller);
+        if (share.take(LargeFrames.RETAINED_BYTES_MAX)) {
+            hasLargeFrames = true;
+            onClosed(() -> share.giveBack(LargeFrames.RETAINED_BYTES_MAX));
+            enableLargeFrames.run();
         }
     }
 

@@ -27,6 +27,7 @@ public final class ClientLimits {
     private final ByteBudget sessions;
     private final ByteBudget anonymousSessions;
     private final ByteBudget endedStreams;
+    private final ByteBudget largeFrames;
     private final CallsOnProbation callsOnProbation = new CallsOnProbation();
     private final ConnectionLimit connections;
     private final AddressLimit addresses;
@@ -38,6 +39,7 @@ public final class ClientLimits {
         this.sessions = new ByteBudget(requestBytesMax, 0);
         this.anonymousSessions = sessions.newShare();
         this.endedStreams = new ByteBudget(answerBytesMax, 0);
+        this.largeFrames = new ByteBudget(requestBytesMax / 2, 0);
         this.answers = new ByteBudget(answerBytesMax, Integer.MAX_VALUE);
         this.connections = connections;
         this.addresses = addresses;
@@ -101,6 +103,11 @@ public final class ClientLimits {
     /** Returns the memory for the streams of {@link UnreadResponses}. */
     ByteBudget endedStreams() {
         return endedStreams;
+    }
+
+    /** Returns the memory for the incomplete frames of connections that may send large ones. */
+    ByteBudget largeFrames() {
+        return largeFrames;
     }
 
     CallsOnProbation callsOnProbation() {

@@ -1,5 +1,6 @@
 package io.argosy.wire.listener;
 
+import io.argosy.wire.grpc.NetworkBuffers;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.grpc.BindableService;
 import io.grpc.Metadata;
@@ -100,7 +101,7 @@ public final class ClientPort {
         BROKEN_CONNECTIONS.setLevel(Level.WARNING);
         SERVER_HANDLER.setFilter(record -> !(record.getThrown() instanceof Http2Exception.StreamException ended)
                 || !UNTOLD.contains(ended.error()));
-        return GzipRequests.install(NettyServerBuilder.forAddress(listen))
+        return GzipRequests.install(NetworkBuffers.configure(NettyServerBuilder.forAddress(listen)))
                 .directExecutor()
                 .protocolNegotiator(new TlsOrPlaintext(tls, limits, second))
                 .withOption(ChannelOption.RECVBUF_ALLOCATOR, new AcceptPace(limits.connections()::lookedAt))

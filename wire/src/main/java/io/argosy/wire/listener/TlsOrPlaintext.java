@@ -1,5 +1,6 @@
 package io.argosy.wire.listener;
 
+import io.argosy.wire.grpc.LargeFrames;
 import io.argosy.wire.tls.FirstByte;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiationEvent;
@@ -17,6 +18,7 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.util.AsciiString;
 import io.grpc.netty.shaded.io.netty.util.concurrent.Future;
 import java.net.SocketAddress;
+import java.util.Objects;
 import java.util.Optional;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -92,6 +94,7 @@ final class TlsOrPlaintext implements InternalProtocolNegotiator.ProtocolNegotia
         private Optional<String> refusal = Optional.empty();
 
         private @Nullable Guest guest;
+        private @Nullable LargeFrames largeFrames;
 
         Gate(GrpcHttp2ConnectionHandler grpcHandler) {
             this.grpcHandler = grpcHandler;
@@ -102,6 +105,7 @@ final class TlsOrPlaintext implements InternalProtocolNegotiator.ProtocolNegotia
             ConnectionLimit connections = limits.connections();
             Guest come = new Guest(channel.channel(), grpcHandler.connection());
             guest = come;
+            largeFrames = LargeFrames.prepare(channel.channel(), grpcHandler);
             refusal = refusal(channel.channel(), come);
             connections.checked();
             if (refusal.isEmpty()) {
@@ -209,7 +213,8 @@ final class TlsOrPlaintext implements InternalProtocolNegotiator.ProtocolNegotia
 
         @Override
         protected ProtocolNegotiationEvent begun(ProtocolNegotiationEvent event) {
-            ClientConnection connection = new ClientConnection(limits, RequestGate.install(grpcHandler, limits));
+            ClientConnection connection = new ClientConnection(
+                    limits, RequestGate.install(grpcHandler, limits), Objects.requireNonNull(largeFrames)::enable);
             return InternalProtocolNegotiationEvent.withAttributes(
                     event,
                     InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()

@@ -1,5 +1,6 @@
 package io.argosy.wire.tls;
 
+import io.argosy.wire.grpc.LargeFrames;
 import io.grpc.Attributes;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiationEvent;
@@ -13,10 +14,12 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.util.AsciiString;
 import java.net.SocketAddress;
 import java.security.cert.CertificateException;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A listener for servers of the cluster and its tools: TLS alone, and little of {@link Strangers}. A caller is one
@@ -31,6 +34,7 @@ final class PeerListening implements InternalProtocolNegotiator.ProtocolNegotiat
     private static final int REASON_CHARS_MAX = 300;
 
     private static final Attributes.Key<Strangers.Caller> CALLER = Attributes.Key.create("argosy-peer");
+    private static final Attributes.Key<LargeFrames> LARGE_FRAMES = Attributes.Key.create("argosy-large-frames");
 
     private final Supplier<SslContext> context;
     private final Predicate<SSLSession> isMarked;
@@ -55,6 +59,7 @@ final class PeerListening implements InternalProtocolNegotiator.ProtocolNegotiat
     /** The caller has proved that it knows the cluster's secret. */
     static void proved(Attributes attributes) {
         callerOf(attributes).isKnown();
+        Objects.requireNonNull(attributes.get(LARGE_FRAMES)).enable();
     }
 
     private static Strangers.Caller callerOf(Attributes attributes) {
@@ -95,6 +100,7 @@ final class PeerListening implements InternalProtocolNegotiator.ProtocolNegotiat
 
         private final GrpcHttp2ConnectionHandler grpcHandler;
         private final Strangers.Caller caller = strangers.arrive();
+        private @Nullable LargeFrames largeFrames;
 
         Newcomer(GrpcHttp2ConnectionHandler grpcHandler) {
             this.grpcHandler = grpcHandler;
@@ -102,6 +108,7 @@ final class PeerListening implements InternalProtocolNegotiator.ProtocolNegotiat
 
         @Override
         public void handlerAdded(ChannelHandlerContext channel) {
+            largeFrames = LargeFrames.prepare(channel.channel(), grpcHandler);
             channel.pipeline().addFirst(caller);
         }
 
@@ -111,6 +118,7 @@ final class PeerListening implements InternalProtocolNegotiator.ProtocolNegotiat
                     event,
                     InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()
                             .set(CALLER, caller)
+                            .set(LARGE_FRAMES, Objects.requireNonNull(largeFrames))
                             .build());
         }
 
@@ -122,7 +130,10 @@ final class PeerListening implements InternalProtocolNegotiator.ProtocolNegotiat
                 turnAway(channel, false, now, TLS_ONLY);
                 return;
             }
-            letIn(channel, InternalProtocolNegotiators.serverTls(now).newHandler(grpcHandler));
+            letIn(
+                    channel,
+                    InternalProtocolNegotiators.serverTls(new StreamingTlsContext(now))
+                            .newHandler(grpcHandler));
             SslHandler tls = channel.pipeline().get(SslHandler.class);
             SocketAddress address = channel.channel().remoteAddress();
             var unused = tls.handshakeFuture().addListener(handshake -> {

@@ -224,7 +224,8 @@ public final class PeerTls {
 
     /** Makes a channel to another server's port for its peers speak TLS. */
     public void on(NettyChannelBuilder channel) {
-        InternalNettyChannelBuilder.setProtocolNegotiatorFactory(channel, new Dialing.Factory(() -> keys.asClient));
+        InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
+                channel, new Dialing.Factory(() -> keys.asClient, true));
     }
 
     /**
@@ -233,7 +234,7 @@ public final class PeerTls {
      */
     public void onClientPort(NettyChannelBuilder channel) {
         InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
-                channel, new Dialing.Factory(() -> keys.toClientPorts));
+                channel, new Dialing.Factory(() -> keys.toClientPorts, false));
     }
 
     /** What a port for clients shows: this certificate to them, and the mark to other servers. */
@@ -306,15 +307,18 @@ public final class PeerTls {
      * Begins each connection with what counts then.
      *
      * @param context for a connection that begins now
+     * @param largeFrames whether the connection mostly carries large frames
      */
-    private record Dialing(Supplier<SslContext> context) implements InternalProtocolNegotiator.ProtocolNegotiator {
+    private record Dialing(Supplier<SslContext> context, boolean largeFrames)
+            implements InternalProtocolNegotiator.ProtocolNegotiator {
 
         /** One negotiator for each channel. */
-        record Factory(Supplier<SslContext> context) implements InternalProtocolNegotiator.ClientFactory {
+        record Factory(Supplier<SslContext> context, boolean largeFrames)
+                implements InternalProtocolNegotiator.ClientFactory {
 
             @Override
             public InternalProtocolNegotiator.ProtocolNegotiator newNegotiator() {
-                return new Dialing(context);
+                return new Dialing(context, largeFrames);
             }
 
             /** Addresses of servers always have a port. */
@@ -336,6 +340,9 @@ public final class PeerTls {
 
         @Override
         public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpcHandler) {
+            if (largeFrames) {
+                WholeFrameEncryption.install(grpcHandler);
+            }
             return now().newHandler(grpcHandler);
         }
 

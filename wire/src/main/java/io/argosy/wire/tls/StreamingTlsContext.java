@@ -1,0 +1,52 @@
+package io.argosy.wire.tls;
+
+import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolNegotiator;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import java.util.List;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLSessionContext;
+
+/**
+ * Creates TLS engines that decrypt all records of a socket read into one buffer. gRPC calls
+ * {@link SslContext#newEngine}, whose engines imitate the JDK's and decrypt one record of 16 KiB for each call.
+ */
+final class StreamingTlsContext extends SslContext {
+
+    private final SslContext context;
+
+    StreamingTlsContext(SslContext context) {
+        this.context = context;
+    }
+
+    @Override
+    public SSLEngine newEngine(ByteBufAllocator allocator) {
+        return context.newHandler(allocator).engine();
+    }
+
+    @Override
+    public SSLEngine newEngine(ByteBufAllocator allocator, String peerHost, int peerPort) {
+        return context.newHandler(allocator, peerHost, peerPort).engine();
+    }
+
+    @Override
+    public boolean isClient() {
+        return context.isClient();
+    }
+
+    @Override
+    public List<String> cipherSuites() {
+        return context.cipherSuites();
+    }
+
+    @Override
+    @SuppressWarnings("deprecation") // The superclass declares the deprecated type.
+    public ApplicationProtocolNegotiator applicationProtocolNegotiator() {
+        return context.applicationProtocolNegotiator();
+    }
+
+    @Override
+    public SSLSessionContext sessionContext() {
+        return context.sessionContext();
+    }
+}
