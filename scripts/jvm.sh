@@ -79,6 +79,8 @@ jvm_flags() {
         echo "-Xms$((heap / 3))m -Xmx${heap}m -Xmn$((heap * 5 / 24))m -XX:MaxDirectMemorySize=$((heap / 2))m"
       fi
       echo "-XX:SurvivorRatio=3 -XX:MaxTenuringThreshold=3"
+      # Every message passes through the heap. Only Linux knows the flag, and only this mode needs it.
+      if grep -qs '\[madvise\]' /sys/kernel/mm/transparent_hugepage/enabled; then echo "-XX:+UseTransparentHugePages"; fi
       # Smaller compiled methods are there sooner: after a start or an election the compiler takes less from the messages.
       echo "-XX:FreqInlineSize=100 -XX:MaxInlineLevel=6 -XX:InlineSmallCode=1000" ;;
     namesrv) echo "-Xms32m -Xmx128m" ;;
