@@ -22,6 +22,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,8 +37,9 @@ public final class DueMessages implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(DueMessages.class);
 
     private static final int LOOK_MAX = 8192;
-    private static final int UNDER_WAY_MAX = 4 * LOOK_MAX;
-    private static final long BYTES_UNDER_WAY_MAX = 16 << 20;
+    /** The due messages may be much smaller than the average of all that wait. */
+    private static final int LOOK_MIN = 256;
+
     private static final long RETRY_MILLIS = 100;
     /** So often a new leader looks whether its clock was compared with others, for two seconds in all. */
     private static final int COMPARISONS_MAX = 20;
@@ -58,20 +61,25 @@ public final class DueMessages implements AutoCloseable {
 
     // On the thread.
     private final TreeSet<Due> underWay = new TreeSet<>(ORDER);
-    private long bytesUnderWay;
+    private final ReleasePacer pacer;
     /** All before it is under way, done or unread, so scans of the store begin here and leave out what was delivered. */
     private Due lookedTo = BEGINNING;
     /** The first one that was passed over because its entry cannot be read. */
     private Optional<Due> firstUnread = Optional.empty();
 
     private boolean goesBack;
+    /** A proposal has failed since the last scan, so the next scan waits for the retry alarm. */
+    private boolean rejected;
 
     private boolean leading;
     private int comparisonsLeft;
     private Runnable cancelAlarm = () -> {};
     private long alarmMillis = Long.MAX_VALUE;
 
-    /** @param clockIsCompared whether a wrong clock would be known by now */
+    /**
+     * @param clockIsCompared whether a wrong clock would be known by now
+     * @param sendCount grows with each send request of a producer; a backlog of releases yields to these
+     */
     public DueMessages(
             Proposals proposals,
             Leadership leadership,
@@ -80,6 +88,7 @@ public final class DueMessages implements AutoCloseable {
             FeatureLevel features,
             InstantSource clock,
             BooleanSupplier clockIsCompared,
+            LongSupplier sendCount,
             Timer timer) {
         this.proposals = proposals;
         this.leadership = leadership;
@@ -88,6 +97,7 @@ public final class DueMessages implements AutoCloseable {
         this.features = features;
         this.clock = clock;
         this.clockIsCompared = clockIsCompared;
+        this.pacer = new ReleasePacer(sendCount);
         this.timer = timer;
         waiting.onHeld(earliest -> execute(() -> held(earliest)));
         leadership.onChange(() -> execute(this::look));
@@ -149,17 +159,25 @@ public final class DueMessages implements AutoCloseable {
             return;
         }
         long nowMillis = clock.millis();
+        long freeBytes = pacer.freeBytes(nowMillis);
+        if (freeBytes == 0) {
+            if (pacer.pauseMillis(nowMillis) > 0) {
+                wakeAt(nowMillis + pacer.pauseMillis(nowMillis));
+            }
+            return;
+        }
+        long dueMax = messagesThatFit(freeBytes);
         List<Due> due = new ArrayList<>();
         List<Due> left = new ArrayList<>(1);
         waiting.scan(lookedTo, nowMillis + 1, next -> {
-            if (due.size() == LOOK_MAX || underWay.size() + due.size() == UNDER_WAY_MAX) {
+            if (due.size() == dueMax) {
                 left.add(next);
             } else if (!underWay.contains(next)) {
                 due.add(next);
             }
             return left.isEmpty();
         });
-        release(due, nowMillis).ifPresent(next -> left.add(0, next));
+        release(due, freeBytes, nowMillis).ifPresent(next -> left.add(0, next));
         if (left.isEmpty()) {
             lookedTo = new Due(nowMillis + 1, 0);
             OptionalLong next = waiting.nextTime(nowMillis + 1);
@@ -167,26 +185,40 @@ public final class DueMessages implements AutoCloseable {
             goBackLater();
         } else {
             lookedTo = left.get(0);
-            if (underWay.isEmpty()) {
-                execute(this::look);
-            }
+            rejected = false;
+            execute(this::lookFurther);
         }
     }
 
-    /** @return the first one for which there was no room: the end of others wakes this again */
-    private Optional<Due> release(List<Due> due, long nowMillis) {
+    private void lookFurther() {
+        if (!rejected) {
+            look();
+        }
+    }
+
+    /** Estimates from the average size, so that a scan does not visit many messages that it cannot release. */
+    private long messagesThatFit(long freeBytes) {
+        WaitingMessages.Totals totals = waiting.totals();
+        long averageBytes = Math.max(0, totals.bytes()) / Math.max(1, totals.messages());
+        return Math.max(LOOK_MIN, Math.min(LOOK_MAX, freeBytes / ReleasePacer.charge(1, averageBytes)));
+    }
+
+    /** @return the first message that did not fit into the free bytes */
+    private Optional<Due> release(List<Due> due, long freeBytes, long nowMillis) {
         Releases releases = new Releases(nowMillis, this::propose);
         List<Due> over = new ArrayList<>();
         BodyReads reads = new BodyReads(bodies);
         Optional<Due> left = Optional.empty();
+        LongFunction<Optional<WaitingMessage>> finder = waiting.cachingFinder();
+        long takenBytes = 0;
         for (Due next : due) {
-            if (bytesUnderWay >= BYTES_UNDER_WAY_MAX) {
+            if (takenBytes >= freeBytes) {
                 left = Optional.of(next);
                 break;
             }
             Optional<WaitingMessage> found;
             try {
-                found = waiting.find(next.ticket()).flatMap(reads::whole);
+                found = finder.apply(next.ticket()).flatMap(reads::whole);
             } catch (StoreClosedException e) {
                 throw e;
             } catch (RuntimeException e) {
@@ -203,6 +235,7 @@ public final class DueMessages implements AutoCloseable {
             }
             WaitingMessage message = found.get();
             underWay.add(next);
+            takenBytes += ReleasePacer.charge(1, message.bytes().remaining());
             if (!message.isPending()) {
                 if (features.isOn(Feature.TOGETHER)) {
                     over.add(next);
@@ -211,7 +244,6 @@ public final class DueMessages implements AutoCloseable {
                 }
                 continue;
             }
-            bytesUnderWay += message.bytes().remaining();
             releases.add(message);
         }
         releases.end();
@@ -252,16 +284,18 @@ public final class DueMessages implements AutoCloseable {
     }
 
     private void propose(Command command, List<Due> about, long bytes) {
+        pacer.proposed(about.size(), bytes);
         proposals.propose(command, outcome -> execute(() -> over(about, bytes, outcome.isDone())));
     }
 
     private void over(List<Due> about, long bytes, boolean done) {
         about.forEach(underWay::remove);
-        bytesUnderWay -= bytes;
+        pacer.completed(about.size(), bytes);
         if (done) {
             look();
             return;
         }
+        rejected = true;
         about.forEach(this::lookFrom);
         wakeAt(clock.millis() + RETRY_MILLIS);
     }

@@ -104,6 +104,7 @@ public final class Leading {
     private final Retention retention;
     private final Upgrade upgrade;
     private final TransactionEnds transactionEnds;
+    private final TopicDoor topicDoor;
     private final PublishCompact publishCompact;
     private final GroupExpiry groupExpiry;
     private final DeletionsDue deletionsDue;
@@ -193,7 +194,7 @@ public final class Leading {
                         new EarlierUse(state.topics(), node.log(), clock.millis()),
                         clock,
                         parts.nanoClock));
-        TopicDoor topicDoor = new TopicDoor(
+        topicDoor = new TopicDoor(
                 proposals,
                 state.topics(),
                 uses,
@@ -231,6 +232,7 @@ public final class Leading {
                         parts.state.features(),
                         parts.clock,
                         parts.clockIsCompared,
+                        topicDoor::lookupCount,
                         parts.loops.timer("delayed-messages")));
         dueMessages = Optional.of(due);
         OrphanChecks transactionChecks = lifecycle.add(

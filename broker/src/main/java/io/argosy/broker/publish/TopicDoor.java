@@ -27,6 +27,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -48,6 +49,7 @@ public final class TopicDoor {
     private final WriteGate gate;
     private final DeletedTopics deleted;
     private final InstantSource clock;
+    private final LongAdder lookups = new LongAdder();
 
     /** For a broker group that is alone. */
     public TopicDoor(
@@ -95,6 +97,11 @@ public final class TopicDoor {
         this.clock = clock;
     }
 
+    /** Returns the number of {@link #find} calls so far. Every send request makes at least one. Any thread. */
+    public long lookupCount() {
+        return lookups.sum();
+    }
+
     /** Returns why the caller may not send to the topic. Unlike {@link #find}, this creates no topic. */
     Optional<Refusal> rejection(Caller caller, String name) {
         try {
@@ -121,6 +128,7 @@ public final class TopicDoor {
     /** @param queueCount of the topic if this creates it */
     public void find(
             Caller caller, String name, TopicType type, int queueCount, Consumer<Outcome<TopicView>> listener) {
+        lookups.increment();
         Optional<String> closed = gate.closed();
         if (closed.isPresent()) {
             listener.accept(new Outcome.Later<>(closed.get()));

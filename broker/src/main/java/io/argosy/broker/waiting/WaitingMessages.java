@@ -24,6 +24,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -104,6 +105,16 @@ public final class WaitingMessages implements CommandApplier {
     public Optional<WaitingMessage> find(long ticket) {
         // In this order: a message may move from the first to the second meanwhile, and never moves back.
         return inRow(entries.find(WaitingMessage.logIndexOf(ticket)), ticket).or(() -> ownRow(ticket));
+    }
+
+    /**
+     * Returns a {@link #find} for one pass over many tickets, on one thread. It reads the row of each entry once, so it
+     * can return a message that has ended since.
+     */
+    public LongFunction<Optional<WaitingMessage>> cachingFinder() {
+        Map<Long, Optional<HeldEntry>> rows = new HashMap<>();
+        return ticket -> inRow(rows.computeIfAbsent(WaitingMessage.logIndexOf(ticket), entries::find), ticket)
+                .or(() -> ownRow(ticket));
     }
 
     private static Optional<WaitingMessage> inRow(Optional<HeldEntry> entry, long ticket) {

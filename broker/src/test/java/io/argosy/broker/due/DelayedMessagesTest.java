@@ -98,6 +98,7 @@ class DelayedMessagesTest implements Leadership {
                 leader.features,
                 leader.clock,
                 () -> clockIsCompared,
+                () -> 0,
                 timer());
         assertThat(made).isNotNull();
         pass(0);
