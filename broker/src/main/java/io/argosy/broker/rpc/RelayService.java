@@ -18,6 +18,7 @@ import io.argosy.proto.v1.RelayRequest;
 import io.argosy.proto.v1.RelayResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.wire.access.Identity;
+import io.argosy.wire.grpc.EventLoops;
 import io.argosy.wire.grpc.Rebinding;
 import io.argosy.wire.listener.ByteBudget;
 import io.argosy.wire.listener.ClientLimits;
@@ -37,6 +38,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
@@ -135,6 +137,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         private final ServerCallStreamObserver<RelayResponse> responses;
         private final Steps steps = new Steps(this, this::nextStep);
         // Guarded by this, as are all writes.
+        private final RelayBatcher<RelayResponse> batcher;
         private final Map<Long, RelaySink> open = new HashMap<>();
         /** In order of arrival: for {@link #drain} to hand on, or for this replica to serve. */
         private final ArrayDeque<Arrived> arrived = new ArrayDeque<>();
@@ -145,17 +148,39 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         private boolean timed;
         private boolean ended;
 
-        /** The last call that named its caller, without its request. Only {@link #onNext} uses it. */
+        /** The last call that named its caller, without its request. Only {@link #receive} uses it. */
         private RelayRequest named = RelayRequest.getDefaultInstance();
 
         private record Arrived(RelayRequest request, RelayRequest caller, RelaySink sink, long atNanos) {}
 
         Incoming(ServerCallStreamObserver<RelayResponse> responses) {
             this.responses = responses;
+            // gRPC would pass each write to this event loop anyway, so the flush adds no change of thread.
+            Executor loop = EventLoops.current().orElse(Runnable::run);
+            this.batcher = new RelayBatcher<>(
+                    this,
+                    () -> loop,
+                    frames -> RelayResponse.newBuilder().addAllBatch(frames).build(),
+                    this::send);
+        }
+
+        private synchronized void send(RelayResponse message) {
+            if (!ended) {
+                responses.onNext(message);
+            }
         }
 
         @Override
-        public void onNext(RelayRequest request) {
+        public void onNext(RelayRequest message) {
+            if (message.getBatchCount() == 0) {
+                receive(message);
+            }
+            for (ByteString frame : message.getBatchList()) {
+                receive(RelayBatcher.unpack(frame, RelayRequest.parser()));
+            }
+        }
+
+        private void receive(RelayRequest request) {
             if (request.getCancel()) {
                 remove(request.getCallId()).ifPresent(RelaySink::abandon);
                 read(request.getCallId()).ifPresent(RelaySink::giveBackAnswer);
@@ -171,6 +196,9 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 if (ended) {
                     sink.giveBackRequest();
                     return;
+                }
+                if (request.getReadsBatches()) {
+                    batcher.enable();
                 }
                 open.put(request.getCallId(), sink);
                 arrived.add(new Arrived(request, named, sink, timers.nanoTime()));
@@ -308,8 +336,9 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                         limits.answers().of(sink.user).takeAnyway(sink.answerBytes);
                     }
                 }
-                responses.onNext(frame.setCallId(sink.callId)
+                batcher.write(frame.setCallId(sink.callId)
                         .setKeepsCaller(!sink.request.getSameCaller())
+                        .setReadsBatches(sink.request.getReadsBatches())
                         .build());
             }
             if (last) {

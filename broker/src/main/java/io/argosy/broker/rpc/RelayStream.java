@@ -1,11 +1,13 @@
 package io.argosy.broker.rpc;
 
+import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.CallContext;
 import io.argosy.broker.leader.Timers;
 import io.argosy.broker.rpc.RoutedCall.Attempt;
 import io.argosy.proto.v1.RelayRequest;
 import io.argosy.proto.v1.RelayResponse;
 import io.argosy.raft.ReplicaId;
+import io.argosy.wire.grpc.EventLoops;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -24,7 +26,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
 
     private static final Logger log = LoggerFactory.getLogger(RelayStream.class);
 
-    /** Answers that may arrive before the client has taken earlier ones. */
+    /** Messages, each a response or a batch of responses, that may arrive before the client has read earlier ones. */
     private static final int ANSWERS_AHEAD = 8;
 
     private final ReplicaId leader;
@@ -34,6 +36,11 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
 
     // Guarded by this, as is every use of the gRPC call.
     private final Map<Long, Attempt> unanswered = new HashMap<>();
+    private final RelayBatcher<RelayRequest> requests = new RelayBatcher<>(
+            this,
+            () -> EventLoops.current().orElse(Runnable::run),
+            frames -> RelayRequest.newBuilder().addAllBatch(frames).build(),
+            this::write);
     private long callIds;
     private boolean ended;
     private int answersOwed;
@@ -103,12 +110,10 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
                 .setTellsWhenRead(true)
                 .setRequest(routed.request());
         synchronized (this) {
-            ClientCall<RelayRequest, RelayResponse> started = call;
-            if (!ended && started != null && !attempt.abandoned) {
+            if (!ended && call != null && !attempt.abandoned) {
                 long callId = ++callIds;
                 unanswered.put(callId, attempt);
-                started.sendMessage(
-                        withCaller(request, context).setCallId(callId).build());
+                requests.write(withCaller(request, context).setCallId(callId).build());
                 return;
             }
         }
@@ -121,7 +126,8 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
             return request.setSameCaller(true);
         }
         named = context;
-        return request.setClientId(context.clientId())
+        return request.setReadsBatches(true)
+                .setClientId(context.clientId())
                 .setLanguage(context.language())
                 .setClientVersion(context.clientVersion())
                 .setNamespace(context.namespace())
@@ -143,10 +149,13 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     }
 
     private synchronized void tellOver(long callId) {
+        requests.write(RelayRequest.newBuilder().setCallId(callId).setCancel(true).build());
+    }
+
+    private synchronized void write(RelayRequest message) {
         ClientCall<RelayRequest, RelayResponse> started = call;
         if (!ended && started != null) {
-            started.sendMessage(
-                    RelayRequest.newBuilder().setCallId(callId).setCancel(true).build());
+            started.sendMessage(message);
         }
     }
 
@@ -167,24 +176,43 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     }
 
     @Override
-    public void onMessage(RelayResponse response) {
+    public void onMessage(RelayResponse message) {
+        List<Attempt> unfinished = new ArrayList<>(1);
+        if (message.getBatchCount() == 0) {
+            receive(message, unfinished);
+        }
+        for (ByteString frame : message.getBatchList()) {
+            receive(RelayBatcher.unpack(frame, RelayResponse.parser()), unfinished);
+        }
+        for (Attempt attempt : unfinished) {
+            if (!attempt.routed.call.ready()) {
+                replenishWhenReady(attempt);
+                return;
+            }
+        }
+        replenish();
+    }
+
+    /** @param unfinished the attempts that have received a response in this message, and expect more */
+    private void receive(RelayResponse response, List<Attempt> unfinished) {
         Attempt attempt = take(response);
+        unfinished.remove(attempt);
         if (attempt == null) {
             if (response.getTellWhenRead()) {
                 tellOver(response.getCallId());
             }
-            replenish();
         } else if (response.getNotLeader() || response.getOutcomeUnknown()) {
             lane.bounced(attempt, response.getOutcomeUnknown());
-            replenish();
         } else if (response.getGrpcStatus() != 0) {
             if (lane.finish(attempt)) {
                 attempt.routed.call.fail(
                         Status.fromCodeValue(response.getGrpcStatus()).withDescription(response.getGrpcMessage()));
             }
-            replenish();
         } else {
             pass(attempt, response);
+            if (!response.getCompleted()) {
+                unfinished.add(attempt);
+            }
         }
     }
 
@@ -196,6 +224,9 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     /** The attempt that the response answers; null if it was given up. */
     private synchronized @Nullable Attempt take(RelayResponse response) {
         leaderKeepsCaller |= response.getKeepsCaller();
+        if (response.getReadsBatches()) {
+            requests.enable();
+        }
         boolean last = response.getCompleted()
                 || response.getNotLeader()
                 || response.getOutcomeUnknown()
@@ -215,15 +246,13 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
             if (response.getTellWhenRead()) {
                 routed.call.onRead(() -> tellOver(response.getCallId()));
             }
-            replenish();
             payOwed();
-            return;
         }
-        if (routed.call.ready()) {
-            replenish();
-            return;
-        }
-        // A client that doesn't read stops its own stream only, and nothing piles up here.
+    }
+
+    /** A client that doesn't read stops its own stream only, and nothing piles up here. */
+    private void replenishWhenReady(Attempt attempt) {
+        RoutedCall routed = attempt.routed;
         synchronized (this) {
             answersOwed++;
         }
