@@ -54,6 +54,11 @@ public record ClusterRoutes(RouteSource own, OtherGroups others) implements Rout
     }
 
     @Override
+    public boolean isFifo(String topic) {
+        return own.isFifo(topic) || others.places(topic).stream().anyMatch(Place::isFifo);
+    }
+
+    @Override
     public List<Place> places(String topic) {
         Stream<Place> here = own.places(topic).stream()
                 .map(place ->

@@ -5,6 +5,7 @@ import io.argosy.broker.feature.Feature;
 import io.argosy.broker.feature.FeatureLevel;
 import io.argosy.broker.leader.Leadership;
 import io.argosy.broker.leader.Leadership.View;
+import io.argosy.broker.topic.TopicView;
 import io.argosy.broker.topic.Topics;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.raft.ReplicaId;
@@ -54,6 +55,11 @@ public record BrokerRoutes(
             return 0;
         }
         return features.isOn(Feature.BATCH_VERSION_2) ? CompactBatch.VERSION_2 : CompactBatch.VERSION;
+    }
+
+    @Override
+    public boolean isFifo(String topic) {
+        return topics.topic(topic).filter(TopicView::isFifo).isPresent();
     }
 
     @Override

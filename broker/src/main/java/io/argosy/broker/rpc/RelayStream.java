@@ -149,7 +149,8 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     }
 
     private synchronized void tellOver(long callId) {
-        requests.write(RelayRequest.newBuilder().setCallId(callId).setCancel(true).build());
+        requests.write(
+                RelayRequest.newBuilder().setCallId(callId).setCancel(true).build());
     }
 
     private synchronized void write(RelayRequest message) {

@@ -88,6 +88,7 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
     private final AtomicLong heldBytes = new AtomicLong();
     private final AtomicInteger frames = new AtomicInteger();
     private volatile @Nullable ChannelHandlerContext context;
+    private volatile Optional<FrameWriter> writer = Optional.empty();
 
     // On the connection's thread.
     private long heardNanos;
@@ -158,6 +159,7 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
     @Override
     public void handlerAdded(ChannelHandlerContext added) {
         context = added;
+        writer = Optional.of(new FrameWriter(added));
         // If this process dies, clients hear of a reset. After an orderly end, those up to 4.9.8 wait on for 30 s.
         lingers(0);
         heardNanos = System.nanoTime();
@@ -400,11 +402,12 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
     }
 
     private Request begin(Frame frame) {
+        Request request = new Request(this, frame);
         if (!frame.isOneWay()) {
             unanswered.incrementAndGet();
-            heldBytes.addAndGet(frame.heldBytes());
+            heldBytes.addAndGet(request.heldBytes);
         }
-        return new Request(this, frame);
+        return request;
     }
 
     // ---- frames out ----
@@ -428,7 +431,7 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
 
     private void finished(Request request) {
         request.written();
-        heldBytes.addAndGet(-request.frame.heldBytes());
+        heldBytes.addAndGet(-request.heldBytes);
         if (unanswered.decrementAndGet() == 0) {
             leaving.ifPresent(this::leave);
         }
@@ -458,17 +461,13 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
     }
 
     private void write(Frame frame, Runnable written) {
-        ChannelHandlerContext channel = context();
-        Runnable now = () -> {
-            var unused = channel.writeAndFlush(Unpooled.wrappedBuffer(
-                            Unpooled.wrappedBuffer(frame.encodeHead()),
-                            Unpooled.wrappedBuffer(frame.body().asReadOnlyByteBuffer())))
-                    .addListener(done -> written.run());
-        };
-        if (channel.executor().inEventLoop()) {
-            now.run();
-        } else {
-            channel.executor().execute(now);
+        writer.orElseThrow().write(frame, written);
+    }
+
+    /** Before the connection closes. From another thread, the close is queued behind the scheduled flush anyway. */
+    private void flushPending() {
+        if (context().executor().inEventLoop()) {
+            writer.orElseThrow().flush();
         }
     }
 
@@ -560,8 +559,8 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
 
     /** Closes it at once: the client connects again, or asks elsewhere. */
     void end() {
-        ChannelHandlerContext channel = context();
-        var unused = channel.close();
+        flushPending();
+        var unused = context().close();
     }
 
     @Override
@@ -593,6 +592,7 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
     }
 
     private void leave(ChannelPromise promise) {
+        flushPending();
         if (!promise.isDone()) {
             if (unanswered.get() == 0) {
                 lingers(-1); // The last answers may be on their way.

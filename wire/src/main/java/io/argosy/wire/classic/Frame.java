@@ -3,10 +3,6 @@ package io.argosy.wire.classic;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
-import java.io.ByteArrayOutputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -45,6 +41,9 @@ record Frame(
     /** Total length and that of the header. */
     static final int PREFIX_BYTES = 8;
 
+    /** The numbers of a binary header, with the lengths of the remark and of all fields. */
+    private static final int BINARY_FIXED_BYTES = 21;
+
     private static final int HELD_BYTES_MIN = 500;
     private static final int RESPONSE = 1;
     private static final int ONE_WAY = 2;
@@ -52,11 +51,11 @@ record Frame(
 
     /** What it takes in memory while it waits for its answer, without the body. */
     long heldBytes() {
-        return HELD_BYTES_MIN
-                + fields.entrySet().stream()
-                        .mapToLong(field ->
-                                field.getKey().length() + field.getValue().length())
-                        .sum();
+        long bytes = HELD_BYTES_MIN;
+        for (Map.Entry<String, String> field : fields.entrySet()) {
+            bytes += field.getKey().length() + field.getValue().length();
+        }
+        return bytes;
     }
 
     static Frame request(int code, int opaque, boolean oneWay, Map<String, String> fields, ByteString body) {
@@ -102,7 +101,10 @@ record Frame(
         int form = second >>> 24;
         try {
             if (isBinary(second)) {
-                return decodeBinary(header);
+                // One copy out of the network buffer is cheaper than one for each field.
+                byte[] bytes = new byte[header.remaining()];
+                header.get(bytes);
+                return decodeBinary(ByteBuffer.wrap(bytes));
             }
             if (form == 0) {
                 return decodeJson(UTF_8.decode(header).toString());
@@ -143,13 +145,15 @@ record Frame(
         return new Frame(true, code, language, version, opaque, flag, remark, fields, ByteString.EMPTY);
     }
 
+    /** @param in wraps a whole array */
+    @SuppressWarnings("ByteBufferBackingArray")
     private static String text(ByteBuffer in, int length) {
         if (length < 0 || length > in.remaining()) {
             throw new BufferUnderflowException();
         }
-        byte[] bytes = new byte[length];
-        in.get(bytes);
-        return new String(bytes, UTF_8);
+        String text = new String(in.array(), in.position(), length, UTF_8);
+        in.position(in.position() + length);
+        return text;
     }
 
     Frame withBody(ByteString content) {
@@ -188,32 +192,30 @@ record Frame(
     }
 
     private byte[] encodeBinary() {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream(160);
-        DataOutputStream out = new DataOutputStream(bytes);
-        ByteArrayOutputStream pairs = new ByteArrayOutputStream(128);
-        DataOutputStream pairsOut = new DataOutputStream(pairs);
-        try {
-            for (Map.Entry<String, String> field : fields.entrySet()) {
-                byte[] name = field.getKey().getBytes(UTF_8);
-                byte[] value = field.getValue().getBytes(UTF_8);
-                pairsOut.writeShort(name.length);
-                pairsOut.write(name);
-                pairsOut.writeInt(value.length);
-                pairsOut.write(value);
-            }
-            byte[] text = remark.getBytes(UTF_8);
-            out.writeShort(code);
-            out.writeByte(language);
-            out.writeShort(version);
-            out.writeInt(opaque);
-            out.writeInt(flag);
-            out.writeInt(text.length);
-            out.write(text);
-            out.writeInt(pairs.size());
-            pairs.writeTo(out);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e); // into an array: cannot happen
+        byte[][] texts = new byte[2 * fields.size()][];
+        int count = 0;
+        int fieldsBytes = 0;
+        for (Map.Entry<String, String> field : fields.entrySet()) {
+            byte[] name = field.getKey().getBytes(UTF_8);
+            byte[] value = field.getValue().getBytes(UTF_8);
+            texts[count++] = name;
+            texts[count++] = value;
+            fieldsBytes += Short.BYTES + name.length + Integer.BYTES + value.length;
         }
-        return bytes.toByteArray();
+        byte[] text = remark.getBytes(UTF_8);
+        ByteBuffer out = ByteBuffer.allocate(BINARY_FIXED_BYTES + text.length + fieldsBytes)
+                .putShort((short) code)
+                .put((byte) language)
+                .putShort((short) version)
+                .putInt(opaque)
+                .putInt(flag)
+                .putInt(text.length)
+                .put(text)
+                .putInt(fieldsBytes);
+        for (int i = 0; i < count; i += 2) {
+            out.putShort((short) texts[i].length).put(texts[i]);
+            out.putInt(texts[i + 1].length).put(texts[i + 1]);
+        }
+        return out.array();
     }
 }

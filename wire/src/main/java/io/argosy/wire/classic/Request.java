@@ -42,6 +42,9 @@ final class Request {
     final ClassicConnection connection;
     final Frame frame;
 
+    /** The charge for this request until it is answered. */
+    final long heldBytes;
+
     /** Whose access key signed it, or whose certificate the client has shown; empty if there is none. */
     volatile String user = "";
 
@@ -65,6 +68,7 @@ final class Request {
     Request(ClassicConnection connection, Frame frame) {
         this.connection = connection;
         this.frame = frame;
+        this.heldBytes = frame.heldBytes();
     }
 
     // ---- fields ----

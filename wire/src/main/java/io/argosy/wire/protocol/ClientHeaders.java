@@ -4,7 +4,6 @@ import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
 import io.grpc.Metadata;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * What official clients say of themselves with each call (client-plane 4). What a client did not send is
@@ -62,7 +61,7 @@ public record ClientHeaders(
     /** What is no number is 0: a client may have sent it. */
     private static final class Millis implements Metadata.AsciiMarshaller<Long> {
 
-        private static final Pattern NUMBER = Pattern.compile("\\d{1,18}");
+        private static final int DIGITS_MAX = 18;
 
         @Override
         public String toAsciiString(Long value) {
@@ -71,7 +70,12 @@ public record ClientHeaders(
 
         @Override
         public Long parseAsciiString(String text) {
-            return NUMBER.matcher(text).matches() ? Long.parseLong(text) : 0L;
+            for (int i = 0; i < text.length(); i++) {
+                if (text.charAt(i) < '0' || text.charAt(i) > '9') {
+                    return 0L;
+                }
+            }
+            return text.isEmpty() || text.length() > DIGITS_MAX ? 0L : Long.parseLong(text);
         }
     }
 

@@ -45,6 +45,16 @@ public interface RouteSource {
     /** The groups that have the topic, sorted by name; empty if none is known. */
     List<Place> places(String topic);
 
+    /** Returns whether the topic is of type fifo in any broker group. Called for each send of a remoting client. */
+    default boolean isFifo(String topic) {
+        for (Place place : places(topic)) {
+            if (place.isFifo()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /**
      * Runs the answer to a question about the topic once {@link #places} can be trusted: at once, or, if the topic is
      * unknown here and other servers may know it, later and on another thread.
@@ -161,6 +171,11 @@ public interface RouteSource {
 
         public Place(Group group, int queueCount, List<MessageType> acceptTypes) {
             this(group, queueCount, acceptTypes, Permission.READ_WRITE);
+        }
+
+        /** Returns whether the topic accepts only messages with a message group. */
+        public boolean isFifo() {
+            return acceptTypes.equals(List.of(MessageType.FIFO));
         }
 
         /** Whether messages go to it in place of a broker group that is leaving. */
