@@ -6,15 +6,19 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * One place of the production sources with one rule broken.
  *
  * @param rule as in docs/internals/raft-rules.md
  * @param script the test that must notice, Class.method; empty if seeds must
+ * @param firstSeed the seed that killed it before, which is tried first
  * @param file below {@code io/argosy/raft}
  */
-record Mutant(String rule, String what, Optional<String> script, String file, String from, String to) {
+record Mutant(String rule, String what, Optional<String> script, OptionalLong firstSeed, String file, String from, String to) {
+
+    private static final String FIRST_SEED = "seeds, first ";
 
     /** Reads the format that the file's head explains. */
     static List<Mutant> all(Path list) throws IOException {
@@ -32,8 +36,11 @@ record Mutant(String rule, String what, Optional<String> script, String file, St
                     String by = head[2].strip();
                     Optional<String> script =
                             by.startsWith("script ") ? Optional.of(by.substring(7)) : Optional.empty();
+                    OptionalLong firstSeed = by.startsWith(FIRST_SEED)
+                            ? OptionalLong.of(Long.parseLong(by.substring(FIRST_SEED.length())))
+                            : OptionalLong.empty();
                     result.add(
-                            new Mutant(head[0].strip(), head[1].strip(), script, file, from.toString(), to.toString()));
+                            new Mutant(head[0].strip(), head[1].strip(), script, firstSeed, file, from.toString(), to.toString()));
                 }
                 head = line.substring(3).split("\\|");
                 from.setLength(0);

@@ -7,6 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -21,6 +24,9 @@ public final class MutantRun {
     private static final Path LIST = Path.of("raft/src/test/mutants/mutants.txt");
     private static final Path KEPT = Path.of("raft/target/mutants.txt");
     private static final long SEEDS_MAX = 1_000_000;
+
+    /** A script hangs if it needs this much longer than ten times its duration without the mutant. */
+    private static final long HANG_SECONDS = 20;
 
     private final Options options;
     private final Verdicts verdicts;
@@ -87,12 +93,15 @@ public final class MutantRun {
             return 2;
         }
         System.out.println("| Rule | Mutant | Killed by | Seeds |\n|---|---|---|---|");
-        for (Mutant mutant : chosen) {
-            Verdict verdict = options.resume ? verdicts.of(mutant) : Verdict.NONE;
-            if (verdict.by().isEmpty() && !options.table) {
-                verdict = tryToKill(mutant, verdict);
-                verdicts.keep(mutant, verdict);
-            }
+        ExecutorService workers = Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors(), task -> {
+            Thread worker = new Thread(task, "mutants");
+            worker.setDaemon(true);
+            return worker;
+        });
+        List<Future<Verdict>> results = chosen.stream().map(mutant -> workers.submit(() -> verdictOf(mutant))).toList();
+        for (int i = 0; i < chosen.size(); i++) {
+            Mutant mutant = chosen.get(i);
+            Verdict verdict = results.get(i).get();
             boolean survives = verdict.by().isEmpty() && verdict.seconds() >= options.seconds;
             killed += verdict.by().isEmpty() ? 0 : 1;
             survived += survives ? 1 : 0;
@@ -104,6 +113,15 @@ public final class MutantRun {
             return 1;
         }
         return open > 0 ? 3 : 0;
+    }
+
+    private Verdict verdictOf(Mutant mutant) throws Exception {
+        Verdict verdict = options.resume ? verdicts.of(mutant) : Verdict.NONE;
+        if (verdict.by().isEmpty() && !options.table) {
+            verdict = tryToKill(mutant, verdict);
+            verdicts.keep(mutant, verdict);
+        }
+        return verdict;
     }
 
     private static void print(Mutant mutant, Verdict verdict, boolean survives) {
@@ -125,23 +143,39 @@ public final class MutantRun {
     }
 
     private Verdict tryToKill(Mutant mutant, Verdict before) throws Exception {
+        if (mutant.script().isEmpty() && System.nanoTime() >= endNanos) {
+            return before;
+        }
         String source = Files.readString(SOURCES.resolve(mutant.file()));
         MutatedClasses classes = mutant.load(source);
         Class<?> killing = classes.loadClass(Killing.class.getName());
-        return mutant.script().isPresent() ? byScript(killing, mutant.script().get()) : bySeeds(killing, before);
+        if (mutant.script().isPresent()) {
+            return byScript(killing, mutant.script().get());
+        }
+        if (mutant.firstSeed().isPresent()) {
+            long seed = mutant.firstSeed().getAsLong();
+            String failure = runSeeds(killing, seed, 1, Long.MAX_VALUE)[2];
+            if (!failure.isEmpty() && passesWithoutMutant(seed)) {
+                return killed(rule(failure), seed, 0);
+            }
+            System.err.println("seed " + seed + " no longer kills '" + mutant + "': update it in " + LIST);
+        }
+        return bySeeds(killing, before);
     }
 
     private Verdict byScript(Class<?> killing, String script) throws Exception {
         int dot = script.lastIndexOf('.');
         String inClass = script.substring(0, dot);
         String method = script.substring(dot + 1);
+        long begunNanos = System.nanoTime();
         String sound = Killing.byScript(inClass, method);
+        long soundNanos = System.nanoTime() - begunNanos;
         if (!sound.isEmpty()) {
             throw new IllegalStateException(script + " fails without any mutant: " + sound);
         }
         FutureTask<String> attempt = new FutureTask<>(() -> (String)
                 killing.getMethod("byScript", String.class, String.class).invoke(null, inClass, method));
-        String said = await(attempt, options.seconds);
+        String said = await(attempt, HANG_SECONDS + TimeUnit.NANOSECONDS.toSeconds(10 * soundNanos));
         return said.isEmpty() ? new Verdict(Optional.empty(), 0, options.seconds) : killed("`" + method + "`", 0, 0);
     }
 
@@ -149,26 +183,32 @@ public final class MutantRun {
         long done = before.seeds();
         double seconds = before.seconds();
         while (seconds < options.seconds && System.nanoTime() < endNanos) {
-            long first = done + 1;
             long cpuNanosMax = (long) ((options.seconds - seconds) * 1e9);
-            FutureTask<String> attempt = new FutureTask<>(
-                    () -> (String) killing.getMethod("bySeeds", long.class, long.class, long.class, long.class)
-                            .invoke(null, first, SEEDS_MAX, cpuNanosMax, endNanos));
-            // A machine that does other work as well gives it less than a core.
-            String said = await(attempt, 4 * options.seconds);
-            String[] parts = said.split("\\|", 3);
+            String[] parts = runSeeds(killing, done + 1, SEEDS_MAX, cpuNanosMax);
             done += Long.parseLong(parts[0]);
             seconds += Double.parseDouble(parts[1]);
             if (parts[2].isEmpty()) {
                 continue;
             }
-            String alone = Killing.bySeeds(done, 1, Long.MAX_VALUE, Long.MAX_VALUE);
-            if (alone.split("\\|", 3)[2].isEmpty()) {
+            if (passesWithoutMutant(done)) {
                 return killed(rule(parts[2]), done, seconds);
             }
             System.err.println("seed " + done + " fails without any mutant as well: it does not count");
         }
         return new Verdict(Optional.empty(), done, seconds);
+    }
+
+    /** Returns the three parts of the result of {@link Killing#bySeeds}. */
+    private String[] runSeeds(Class<?> killing, long first, long seeds, long cpuNanosMax) throws Exception {
+        FutureTask<String> attempt = new FutureTask<>(
+                () -> (String) killing.getMethod("bySeeds", long.class, long.class, long.class, long.class)
+                        .invoke(null, first, seeds, cpuNanosMax, seeds == 1 ? Long.MAX_VALUE : endNanos));
+        // A machine that does other work as well gives it less than a core.
+        return await(attempt, 4 * options.seconds + 60).split("\\|", 3);
+    }
+
+    private static boolean passesWithoutMutant(long seed) {
+        return Killing.bySeeds(seed, 1, Long.MAX_VALUE, Long.MAX_VALUE).split("\\|", 3)[2].isEmpty();
     }
 
     private static Verdict killed(String by, long seeds, double seconds) {
@@ -193,7 +233,7 @@ public final class MutantRun {
         runner.setDaemon(true);
         runner.start();
         try {
-            return attempt.get(seconds + 60, TimeUnit.SECONDS);
+            return attempt.get(seconds, TimeUnit.SECONDS);
         } catch (TimeoutException e) {
             return "1|0|hang: it never comes back";
         }
@@ -201,7 +241,7 @@ public final class MutantRun {
 
     /**
      * @param by what killed it, if anything did
-     * @param seeds that it took, or that it survived so far
+     * @param seeds the seed that killed it, or the number of seeds that it survived so far
      * @param seconds of a core that they took
      */
     private record Verdict(Optional<String> by, long seeds, double seconds) {
@@ -228,7 +268,7 @@ public final class MutantRun {
             return mutant + "\t" + Integer.toHexString(text.hashCode()) + "\t";
         }
 
-        Verdict of(Mutant mutant) {
+        synchronized Verdict of(Mutant mutant) {
             for (String line : lines) {
                 if (line.startsWith(key(mutant))) {
                     String[] fields = line.substring(key(mutant).length()).split("\t", -1);
@@ -241,7 +281,7 @@ public final class MutantRun {
             return Verdict.NONE;
         }
 
-        void keep(Mutant mutant, Verdict verdict) throws IOException {
+        synchronized void keep(Mutant mutant, Verdict verdict) throws IOException {
             lines.removeIf(line -> line.startsWith(key(mutant)));
             lines.add(key(mutant) + verdict.by().orElse("") + "\t" + verdict.seeds() + "\t" + verdict.seconds());
             Files.write(file, lines);
