@@ -4,6 +4,7 @@ import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.ForwardingDisk;
 import io.micrometer.core.instrument.Timer;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -29,6 +30,11 @@ final class MeteredDisk extends ForwardingDisk {
 
         MeteredFile(DiskFile file) {
             super(file);
+        }
+
+        @Override
+        public void writeDirect(ByteBuffer blocks, long position) throws IOException {
+            forwardDirect(blocks, position);
         }
 
         @Override

@@ -5,7 +5,9 @@ import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.RaftNode.NotCommittedException;
+import io.argosy.raft.RaftStatus;
 import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.WriteRate;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -14,10 +16,17 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes the filters of a replica's log, on a thread of its own that gives way to all others. */
+/**
+ * Makes the filters of a replica's log, on a thread of its own that gives way to all others.
+ *
+ * <p>While the log is written at a high rate, new entries are not in the page cache, and an indexer that reads them from
+ * disk would never catch up. It then indexes only entries in the tail cache, and fills the gaps when the rate falls.
+ * Searches read the log where no filter exists.
+ */
 public final class LogIndexer implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(LogIndexer.class);
@@ -28,12 +37,16 @@ public final class LogIndexer implements AutoCloseable {
     /** How long it rests if there is nothing new, and after a part that it had to read from the disk. */
     private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+    /** At a high write rate, entries stay in the tail cache for about 100 ms. */
+    private static final long BUSY_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
     private static final long REST_AFTER_TROUBLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final RaftNode node;
     private final InstantSource clock;
     private final PartFiles files;
     private final long partBytes;
+    private final LongPredicate isBusyAfter;
     private final Thread thread;
     private final Moments moments = new Moments();
     private volatile boolean closed;
@@ -53,8 +66,14 @@ public final class LogIndexer implements AutoCloseable {
     private long removals = -1;
     private long knownFirst;
 
+    private long seenLogBytes = Long.MAX_VALUE;
+    private boolean busy;
+    /** Gaps below this index wait until the write rate falls; 0 if the indexer has skipped nothing. */
+    private long skippedTo;
+
     @SuppressWarnings("ThreadPriorityCheck") // Only a hint: nothing depends on it.
-    private LogIndexer(RaftNode node, InstantSource clock, PartFiles files, long partBytes) {
+    private LogIndexer(RaftNode node, InstantSource clock, PartFiles files, long partBytes, LongPredicate isBusyAfter) {
+        this.isBusyAfter = isBusyAfter;
         this.partBytes = partBytes;
         this.node = node;
         this.clock = clock;
@@ -66,12 +85,16 @@ public final class LogIndexer implements AutoCloseable {
 
     /** @param folder whose files may be deleted while the broker is down */
     public static LogIndexer start(RaftNode node, InstantSource clock, Disk disk, Path folder) {
-        return start(node, clock, disk, folder, PART_BYTES);
+        return start(node, clock, disk, folder, PART_BYTES, new WriteRate(System::nanoTime)::isHighAfter);
     }
 
-    /** @param partBytes of log with one filter */
-    static LogIndexer start(RaftNode node, InstantSource clock, Disk disk, Path folder, long partBytes) {
-        LogIndexer indexer = new LogIndexer(node, clock, PartFiles.open(disk, folder), partBytes);
+    /**
+     * @param partBytes of log with one filter
+     * @param isBusyAfter as {@link WriteRate#isHighAfter}
+     */
+    static LogIndexer start(
+            RaftNode node, InstantSource clock, Disk disk, Path folder, long partBytes, LongPredicate isBusyAfter) {
+        LogIndexer indexer = new LogIndexer(node, clock, PartFiles.open(disk, folder), partBytes, isBusyAfter);
         indexer.thread.start();
         return indexer;
     }
@@ -94,7 +117,7 @@ public final class LogIndexer implements AutoCloseable {
 
     private void run() {
         while (!closed) {
-            long rest = REST_NANOS;
+            long rest = busy ? BUSY_REST_NANOS : REST_NANOS;
             try {
                 if (work()) {
                     rest = 0;
@@ -114,7 +137,10 @@ public final class LogIndexer implements AutoCloseable {
 
     /** Returns whether there is more to do at once. */
     private boolean work() throws IOException {
-        long applied = node.status().appliedIndex();
+        RaftStatus status = node.status();
+        long applied = status.appliedIndex();
+        busy = isBusyAfter.test(Math.max(0, status.logBytes() - seenLogBytes));
+        seenLogBytes = status.logBytes();
         if (noted < 0) {
             // What is there at the start was committed at some time before.
             noted = Math.max(applied, node.status().lastIndex());
@@ -122,6 +148,13 @@ public final class LogIndexer implements AutoCloseable {
         } else if (applied > noted) {
             moments.add(applied, clock.millis());
             noted = applied;
+        }
+        if (busy && next <= applied && node.log().cached(next).isEmpty()) {
+            skippedTo = applied + 1;
+            continueAt(skippedTo);
+        } else if (!busy && skippedTo > 0) {
+            continueAt(1);
+            skippedTo = 0;
         }
         long first = node.log().firstIndex();
         Map.Entry<Long, Part> oldest = files.parts().firstEntry();
@@ -133,7 +166,7 @@ public final class LogIndexer implements AutoCloseable {
         boolean all = removed != removals || first > from || first < knownFirst;
         removals = removed;
         knownFirst = first;
-        long gap = firstGap(all ? first : from);
+        long gap = firstGap(all ? Math.max(first, skippedTo) : from);
         if (gap != from) {
             begin(gap);
         }
@@ -145,7 +178,7 @@ public final class LogIndexer implements AutoCloseable {
         LogScan scan = new LogScan(node.log());
         boolean whole = scan.visit(next, end, entry -> {
             take(entry);
-            return bytes < partBytes && !closed;
+            return bytes < partBytes && !closed && !(busy && scan.diskBytes() > 0);
         });
         damaged |= scan.damaged() > 0;
         if (whole) {
@@ -167,6 +200,14 @@ public final class LogIndexer implements AutoCloseable {
             part = files.parts().floorEntry(gap);
         }
         return gap;
+    }
+
+    /** Keeps the filter of the entries that were indexed so far. */
+    private void continueAt(long index) throws IOException {
+        if (next > from) {
+            close(next - 1);
+        }
+        begin(index);
     }
 
     private void begin(long index) {
@@ -209,7 +250,9 @@ public final class LogIndexer implements AutoCloseable {
                 new Part(from, to, firstMillis, lastMillis, bytes, new Part.Place(0, 0, 0, 0, 0, false)),
                 damaged ? Bloom.all() : Bloom.of(marks, distinct),
                 moments.encode(from, to));
-        moments.forget(to);
+        if (skippedTo == 0) {
+            moments.forget(to); // Otherwise the gaps still need their times.
+        }
         begin(to + 1);
     }
 

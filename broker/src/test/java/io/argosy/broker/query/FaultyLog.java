@@ -11,12 +11,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** A replica's log on a disk with damaged entries, of which it may not have the older part yet. */
 final class FaultyLog implements LogReader {
 
     final Set<Long> damaged = ConcurrentHashMap.newKeySet();
     volatile long missingBelow;
+    volatile long uncachedBelow;
+    final AtomicLong diskReads = new AtomicLong();
     private final LogReader whole;
 
     FaultyLog(LogReader whole) {
@@ -50,7 +53,7 @@ final class FaultyLog implements LogReader {
 
     @Override
     public Optional<Entry> cached(long index) {
-        return damaged.contains(index) ? Optional.empty() : whole.cached(index);
+        return damaged.contains(index) || index < uncachedBelow ? Optional.empty() : whole.cached(index);
     }
 
     @Override
@@ -65,6 +68,7 @@ final class FaultyLog implements LogReader {
         if (damaged.contains(fromIndex)) {
             throw new DamagedEntryException("entry " + fromIndex);
         }
+        diskReads.incrementAndGet();
         return whole.readBlocking(fromIndex, 1);
     }
 }

@@ -62,6 +62,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiPredicate;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -86,6 +87,7 @@ class MessageSearchTest {
     private final FaultyLog log = new FaultyLog(leader.raft.log());
     private Optional<LogIndexer> indexer = Optional.empty();
     private long partBytes = PART_BYTES;
+    private volatile boolean busy;
     private LongSupplier nanoClock = System::nanoTime;
 
     @AfterEach
@@ -114,8 +116,8 @@ class MessageSearchTest {
 
     private MessageSearch search() {
         if (indexer.isEmpty()) {
-            indexer = Optional.of(
-                    LogIndexer.start(log.of(leader.raft), leader.clock, new FileSystemDisk(), folder, partBytes));
+            indexer = Optional.of(LogIndexer.start(
+                    log.of(leader.raft), leader.clock, new FileSystemDisk(), folder, partBytes, bytes -> busy));
         }
         return new MessageSearch(
                 indexer.get(),
@@ -751,6 +753,34 @@ class MessageSearchTest {
             assertThat(search().find(query("orders", key, true, 9, ahead)).messages())
                     .hasSize(1);
         }
+    }
+
+    @Test
+    void atAHighWriteRateTheIndexerReadsOnlyTheTailCacheAndFillsTheGapLater() {
+        for (int i = 0; i < 200; i++) {
+            send("orders", i, "early");
+        }
+        log.uncachedBelow = leader.raft.status().lastIndex() + 1;
+        busy = true;
+        LogIndexer index = search().index();
+        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(10)).until(() -> {
+            for (int i = 0; i < 20; i++) {
+                send("orders", i, "late");
+            }
+            return !index.files().parts().isEmpty();
+        });
+        assertThat(index.files().parts().firstKey()).isGreaterThanOrEqualTo(log.uncachedBelow);
+        assertThat(log.diskReads).hasValue(0);
+
+        busy = false;
+
+        long last = index.files().parts().lastEntry().getValue().to();
+        await().atMost(PATIENCE)
+                .until(() -> LongStream.rangeClosed(1, last)
+                        .allMatch(at -> index.files().parts().values().stream()
+                                        .filter(part -> part.from() <= at && at <= part.to())
+                                        .count()
+                                == 1));
     }
 
     @Test

@@ -106,19 +106,29 @@ final class FaultyDisk extends ForwardingDisk {
             super(file);
         }
 
-        /** What lies in the file already can be written again on a full disk. */
         @Override
         public void write(ByteBuffer[] sources, int count, long position) throws IOException {
             long end = position;
             for (int i = 0; i < count; i++) {
                 end += sources[i].remaining();
             }
+            beforeWriteUpTo(end);
+            super.write(sources, count, position);
+        }
+
+        @Override
+        public void writeDirect(ByteBuffer blocks, long position) throws IOException {
+            beforeWriteUpTo(position + blocks.remaining());
+            forwardDirect(blocks, position);
+        }
+
+        /** Existing bytes of the file can be overwritten on a full disk. */
+        private void beforeWriteUpTo(long end) throws IOException {
             if (end > sizeBytes()) {
                 beforeWrite();
             } else {
                 beforeCut();
             }
-            super.write(sources, count, position);
         }
 
         @Override

@@ -1,6 +1,5 @@
 package io.argosy.raft.storage;
 
-import com.sun.nio.file.ExtendedOpenOption;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -64,9 +63,12 @@ final class ColdReads implements Disk.Source, Closeable {
      * are no descriptors left: the page cache serves as well.
      */
     private static Optional<ReadChannel> pastPageCache(Path file, ByteBuffer block) throws IOException {
+        if (DirectIo.OPTION.isEmpty()) {
+            return Optional.empty();
+        }
         ReadChannel channel;
         try {
-            channel = new ReadChannel(file, StandardOpenOption.READ, ExtendedOpenOption.DIRECT);
+            channel = new ReadChannel(file, StandardOpenOption.READ, DirectIo.OPTION.get());
         } catch (UnsupportedOperationException | IOException e) {
             return Optional.empty();
         }

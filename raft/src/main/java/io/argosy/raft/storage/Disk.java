@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 
 /**
@@ -76,6 +77,24 @@ public interface Disk {
 
         /** Writes all bytes of all buffers at the position, in one gathering write where the platform has it. */
         void write(ByteBuffer[] sources, int count, long position) throws IOException;
+
+        /**
+         * Announces an append, and asks whether it should bypass the page cache. The writer calls it once per append.
+         *
+         * @return the block size for {@link #writeDirect}, a power of two; empty if {@link #write} is to be used
+         */
+        default OptionalInt directBlockBytes(long appendBytes) {
+            return OptionalInt.empty();
+        }
+
+        /**
+         * As {@link #write}, but bypasses the page cache if possible. The bytes are durable only after {@link #force}.
+         * The position, the length and the address of the direct buffer must be multiples of {@link #directBlockBytes}.
+         * No other thread may write to the file meanwhile.
+         */
+        default void writeDirect(ByteBuffer blocks, long position) throws IOException {
+            write(new ByteBuffer[] {blocks}, 1, position);
+        }
 
         /** Makes everything written before durable, size included. A failure is final: never retried (R30). */
         void force() throws IOException;

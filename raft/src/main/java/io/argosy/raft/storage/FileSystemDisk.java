@@ -17,12 +17,21 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The operating system's file system. No memory mapping: an I/O error must arrive as an exception (R31). */
 public final class FileSystemDisk implements Disk {
+
+    private static final Logger log = LoggerFactory.getLogger(FileSystemDisk.class);
+
+    /** For a smaller append, the additional disk request costs more than the pages that it saves. */
+    static final int DIRECT_BYTES_MIN = 128 << 10;
 
     /**
      * Largest single read into a heap buffer, and past the page cache: each thread that does so keeps a direct buffer
@@ -37,6 +46,9 @@ public final class FileSystemDisk implements Disk {
     private static final RoomCheck ROOM = RoomCheck.ofThisSystem();
 
     private final RoomCheck room;
+    private final WriteRate appendRate;
+    private final DirectChannel.Opener directOpener;
+    private final AtomicBoolean fallbackLogged = new AtomicBoolean();
     private final ThreadLocal<ByteBuffer> coldRooms = ColdReads.rooms(READ_BYTES_MAX);
 
     public FileSystemDisk() {
@@ -44,7 +56,13 @@ public final class FileSystemDisk implements Disk {
     }
 
     FileSystemDisk(RoomCheck room) {
+        this(room, new WriteRate(System::nanoTime), DirectChannel::open);
+    }
+
+    FileSystemDisk(RoomCheck room, WriteRate appendRate, DirectChannel.Opener directOpener) {
         this.room = room;
+        this.appendRate = appendRate;
+        this.directOpener = directOpener;
     }
 
     /**
@@ -189,6 +207,11 @@ public final class FileSystemDisk implements Disk {
         private Optional<ColdReads> cold = Optional.empty();
         private boolean closed;
 
+        /** Opened at the first use, and kept until the file is closed. */
+        private volatile Optional<DirectChannel> direct = Optional.empty();
+        /** Direct I/O is unavailable or has failed for this file. Writer's. */
+        private boolean bufferedOnly;
+
         /** Size as this handle knows it; another handle may have made the file longer meanwhile. Writer's. */
         private long knownBytes;
         /** The size changed since the last force, so that metadata must reach the disk too. Writer's. */
@@ -253,11 +276,7 @@ public final class FileSystemDisk implements Disk {
             for (int i = 0; i < count; i++) {
                 bytes += sources[i].remaining();
             }
-            if (position + bytes > knownBytes) {
-                long before = writes.size();
-                resized |= position + bytes > before;
-                knownBytes = Math.max(before, position + bytes);
-            }
+            beforeWriteUpTo(position + bytes);
             try {
                 if (count == 1) {
                     long at = position;
@@ -272,6 +291,70 @@ public final class FileSystemDisk implements Disk {
                 }
             } catch (IOException e) {
                 throw named(e, file, "write " + file + " at " + position);
+            }
+        }
+
+        private void beforeWriteUpTo(long end) throws IOException {
+            if (end > knownBytes) {
+                long before = writes.size();
+                resized |= end > before;
+                knownBytes = Math.max(before, end);
+            }
+        }
+
+        @Override
+        public OptionalInt directBlockBytes(long appendBytes) {
+            if (!appendRate.isHighAfter(appendBytes) || appendBytes < DIRECT_BYTES_MIN || bufferedOnly) {
+                return OptionalInt.empty();
+            }
+            try {
+                return OptionalInt.of(direct().blockBytes());
+            } catch (IOException e) {
+                fallBack(e);
+                return OptionalInt.empty();
+            }
+        }
+
+        private DirectChannel direct() throws IOException {
+            return direct.isPresent() ? direct.get() : openDirect();
+        }
+
+        /** A lock, so that no channel is opened once the file is closed. */
+        private synchronized DirectChannel openDirect() throws IOException {
+            if (closed) {
+                throw new ClosedChannelException();
+            }
+            direct = Optional.of(directOpener.open(file));
+            return direct.get();
+        }
+
+        /**
+         * Some file systems accept the option and reject the write, which Java cannot tell from an I/O error. So all
+         * bytes of a failed write are written again through the page cache. A full or broken disk then fails that write
+         * or the next force.
+         */
+        @Override
+        public void writeDirect(ByteBuffer blocks, long position) throws IOException {
+            if (!bufferedOnly) {
+                beforeWriteUpTo(position + blocks.remaining());
+                try {
+                    direct().write(blocks, position);
+                    blocks.position(blocks.limit());
+                    return;
+                } catch (IOException e) {
+                    fallBack(e);
+                }
+            }
+            write(new ByteBuffer[] {blocks}, 1, position);
+        }
+
+        private void fallBack(IOException cause) {
+            bufferedOnly = true;
+            if (!fallbackLogged.getAndSet(true)) {
+                log.info(
+                        "cannot use direct I/O, writing through the page cache file={} reason={}",
+                        file,
+                        cause.toString());
             }
         }
 
@@ -300,8 +383,10 @@ public final class FileSystemDisk implements Disk {
         @Override
         public synchronized void close() throws IOException {
             closed = true;
-            try {
-                writes.close();
+            try (writes) {
+                if (direct.isPresent()) {
+                    direct.get().close();
+                }
             } finally {
                 try {
                     reads.close();

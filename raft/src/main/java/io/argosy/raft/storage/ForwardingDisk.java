@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 
 /** Another disk, for those that change what a few operations do. */
@@ -67,7 +68,10 @@ public abstract class ForwardingDisk implements Disk {
         return disk.bootId();
     }
 
-    /** Another file. */
+    /**
+     * Another file. A direct write arrives at {@link #write} like any other, so that a subclass sees every write. A
+     * subclass that wants direct I/O overrides {@link #writeDirect} to call {@link #forwardDirect}.
+     */
     protected abstract static class ForwardingFile implements DiskFile {
 
         private final DiskFile file;
@@ -94,6 +98,15 @@ public abstract class ForwardingDisk implements Disk {
         @Override
         public void write(ByteBuffer[] sources, int count, long position) throws IOException {
             file.write(sources, count, position);
+        }
+
+        @Override
+        public OptionalInt directBlockBytes(long appendBytes) {
+            return file.directBlockBytes(appendBytes);
+        }
+
+        protected final void forwardDirect(ByteBuffer blocks, long position) throws IOException {
+            file.writeDirect(blocks, position);
         }
 
         @Override

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.OptionalInt;
 
 /**
  * Writes entries as records ({@link Batch}) to the end of the last segment. The writer's thread owns it; readers see
@@ -24,7 +25,14 @@ final class RecordWriter {
     private static final byte[] PAGE_OF_ZEROS = new byte[PAGE_BYTES];
 
     private final Checksums checksums = new Checksums();
-    private ByteBuffer staging = ByteBuffer.allocateDirect(STAGING_BYTES_MIN);
+    private ByteBuffer memory = ByteBuffer.allocateDirect(STAGING_BYTES_MIN);
+
+    /** A part of {@link #memory}. For a direct append, its address and {@link #position} are equal modulo a block. */
+    private ByteBuffer staging = memory;
+
+    /** Present if the current append bypasses the page cache. */
+    private OptionalInt directBlockBytes = OptionalInt.empty();
+
     private final ByteBuffer[] stagings = new ByteBuffer[1];
     private final Points points = new Points();
 
@@ -92,7 +100,8 @@ final class RecordWriter {
         startPosition = position;
         startChain = chain;
         points.clear();
-        staging.clear();
+        directBlockBytes = segment.file().directBlockBytes(bytesOf(entries));
+        resetStaging(0);
         int from = 0;
         while (from < entries.size()) {
             long term = entries.get(from).term();
@@ -121,11 +130,20 @@ final class RecordWriter {
             wanted = recordBytes;
         }
         if (wanted > staging.capacity()) {
-            int capacity = Math.max(wanted, Math.min(STAGING_BYTES_MAX, Integer.highestOneBit(wanted) * 2));
-            ByteBuffer bigger = ByteBuffer.allocateDirect(capacity);
-            bigger.put(staging.flip());
-            staging = bigger;
+            ByteBuffer staged = staging.flip();
+            resetStaging(Math.max(wanted, Math.min(STAGING_BYTES_MAX, Integer.highestOneBit(wanted) * 2)));
+            staging.put(staged);
         }
+    }
+
+    /** Makes {@link #staging} an empty buffer of at least this capacity, for the bytes from {@link #position} on. */
+    private void resetStaging(int capacityMin) {
+        int alignment = directBlockBytes.orElse(1);
+        if (memory.capacity() < capacityMin + alignment) {
+            memory = ByteBuffer.allocateDirect(capacityMin + alignment);
+        }
+        int offset = Math.floorMod(position - memory.alignmentOffset(0, alignment), alignment);
+        staging = memory.slice(offset, memory.capacity() - alignment);
     }
 
     private void putRecord(List<Entry> entries, int from, int to, int bodyBytes) {
@@ -181,15 +199,42 @@ final class RecordWriter {
         int bytes = staging.position();
         if (bytes > 0) {
             fillLastPage(position + bytes);
-            stagings[0] = staging.flip();
-            zeroAhead.beforeWrite(position + staging.remaining());
-            segment.file().write(stagings, 1, position);
+            zeroAhead.beforeWrite(position + staging.position());
+            if (directBlockBytes.isPresent()) {
+                writeMostlyDirect(bytes, directBlockBytes.getAsInt());
+            } else {
+                writeBuffered(0, staging.position());
+            }
             position += bytes;
         }
-        if (staging.capacity() > STAGING_BYTES_MAX) {
-            staging = ByteBuffer.allocateDirect(STAGING_BYTES_MAX);
+        // Twice the limit, because a buffer of the limit has some bytes more for its alignment.
+        if (memory.capacity() > 2 * STAGING_BYTES_MAX) {
+            memory = ByteBuffer.allocateDirect(STAGING_BYTES_MAX);
         }
-        staging.clear();
+        resetStaging(0);
+    }
+
+    /**
+     * Only whole blocks can bypass the page cache. The first block may begin with synced sectors, which a torn direct
+     * write could destroy (R63). The last block must stay in the page cache, or the next append would read it from disk.
+     */
+    private void writeMostlyDirect(int recordBytes, int blockBytes) throws IOException {
+        int from = Math.floorMod(-position, blockBytes);
+        int to = recordBytes - Math.floorMod(position + recordBytes, blockBytes);
+        if (to <= from) {
+            writeBuffered(0, staging.position());
+            return;
+        }
+        writeBuffered(0, from);
+        zeroAhead.writeDirect(segment.file(), staging.slice(from, to - from), position + from);
+        writeBuffered(to, staging.position());
+    }
+
+    private void writeBuffered(int from, int to) throws IOException {
+        if (to > from) {
+            stagings[0] = staging.slice(from, to - from);
+            segment.file().write(stagings, 1, position + from);
+        }
     }
 
     /**

@@ -56,6 +56,15 @@ final class ZeroAhead implements Closeable {
         zeroedTo = Math.max(zeroedTo, to);
     }
 
+    /**
+     * Runs a direct write while no zeros are written. The page cache may keep neighbouring pages in one unit, and the
+     * kernel reports an I/O error if it cannot drop such a unit after a direct write because it became dirty.
+     */
+    synchronized void writeDirect(Disk.DiskFile writersFile, ByteBuffer blocks, long position) throws IOException {
+        awaitClaim(Long.MAX_VALUE);
+        writersFile.writeDirect(blocks, position);
+    }
+
     /** Up to the position the file had its size before the writer comes there. */
     synchronized boolean reaches(long position) {
         return position <= zeroedTo;

@@ -13,6 +13,8 @@
  *   <li>A segment is repaired by a whole new file that takes its name.
  *   <li>No byte of a segment is changed in place. A truncation is a record of its own; only what lies beyond the end,
  *       and was never durable or is from before the file was reused, is cut off when the log is opened.
+ *   <li>A direct write covers only whole blocks of new records; the partial blocks at both ends of an append go through
+ *       the page cache (R63). Both kinds of writes need the same sync.
  *   <li>Any number of appends may share one sync. Each record says how many bytes before it were not yet durable, so
  *       that a record proves its predecessors exactly as far as they were forced.
  *   <li>A segment is made only when the one before it is durable, and has its name only when its header is.

@@ -16,7 +16,14 @@ import java.util.OptionalLong;
  * @param firstSeed the seed that killed it before, which is tried first
  * @param file below {@code io/argosy/raft}
  */
-record Mutant(String rule, String what, Optional<String> script, OptionalLong firstSeed, String file, String from, String to) {
+record Mutant(
+        String rule,
+        String what,
+        Optional<String> script,
+        OptionalLong firstSeed,
+        String file,
+        String from,
+        String to) {
 
     private static final String FIRST_SEED = "seeds, first ";
 
@@ -39,8 +46,8 @@ record Mutant(String rule, String what, Optional<String> script, OptionalLong fi
                     OptionalLong firstSeed = by.startsWith(FIRST_SEED)
                             ? OptionalLong.of(Long.parseLong(by.substring(FIRST_SEED.length())))
                             : OptionalLong.empty();
-                    result.add(
-                            new Mutant(head[0].strip(), head[1].strip(), script, firstSeed, file, from.toString(), to.toString()));
+                    result.add(new Mutant(
+                            head[0].strip(), head[1].strip(), script, firstSeed, file, from.toString(), to.toString()));
                 }
                 head = line.substring(3).split("\\|");
                 from.setLength(0);

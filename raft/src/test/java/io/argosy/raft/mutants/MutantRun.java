@@ -93,12 +93,15 @@ public final class MutantRun {
             return 2;
         }
         System.out.println("| Rule | Mutant | Killed by | Seeds |\n|---|---|---|---|");
-        ExecutorService workers = Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors(), task -> {
-            Thread worker = new Thread(task, "mutants");
-            worker.setDaemon(true);
-            return worker;
-        });
-        List<Future<Verdict>> results = chosen.stream().map(mutant -> workers.submit(() -> verdictOf(mutant))).toList();
+        ExecutorService workers =
+                Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors(), task -> {
+                    Thread worker = new Thread(task, "mutants");
+                    worker.setDaemon(true);
+                    return worker;
+                });
+        List<Future<Verdict>> results = chosen.stream()
+                .map(mutant -> workers.submit(() -> verdictOf(mutant)))
+                .toList();
         for (int i = 0; i < chosen.size(); i++) {
             Mutant mutant = chosen.get(i);
             Verdict verdict = results.get(i).get();
@@ -208,7 +211,9 @@ public final class MutantRun {
     }
 
     private static boolean passesWithoutMutant(long seed) {
-        return Killing.bySeeds(seed, 1, Long.MAX_VALUE, Long.MAX_VALUE).split("\\|", 3)[2].isEmpty();
+        return Killing.bySeeds(seed, 1, Long.MAX_VALUE, Long.MAX_VALUE)
+                .split("\\|", 3)[2]
+                .isEmpty();
     }
 
     private static Verdict killed(String by, long seeds, double seconds) {

@@ -66,5 +66,7 @@ public enum FaultClass {
      */
     ASYNC,
     /** The loop sleeps through ticks in which nothing comes due, as on a server: no fault, but another timing. */
-    REST
+    REST,
+    /** Most appends bypass the page cache, in blocks so small that simulated appends contain some: no fault itself. */
+    DIRECT_IO
 }

@@ -85,7 +85,8 @@ final class Nemesis {
                         FaultClass.READ_DELAY,
                         FaultClass.BACKFILL,
                         FaultClass.GARBLE,
-                        FaultClass.REST))
+                        FaultClass.REST,
+                        FaultClass.DIRECT_IO))
                 .toArray(FaultClass[]::new);
     }
 

@@ -22,7 +22,7 @@ class SeedsTest {
     private static final long ENOUGH_SEEDS = 100;
 
     /** A seed runs another history with what did not exist when it found something. */
-    private static final Set<FaultClass> AS_THEY_RAN = EnumSet.of(FaultClass.REST);
+    private static final Set<FaultClass> AS_THEY_RAN = EnumSet.of(FaultClass.REST, FaultClass.DIRECT_IO);
 
     @Test
     void noRuleIsBrokenWhateverBreaksAndASeedAlwaysRunsAlike() {
@@ -153,13 +153,13 @@ class SeedsTest {
     /** The disk was full, and the index of a segment was missing. */
     @Test
     void aReplicaStartsOnAFullDisk() {
-        assertThatSeed(50006980, EnumSet.noneOf(FaultClass.class));
+        assertThatSeed(50006980, EnumSet.of(FaultClass.DIRECT_IO));
     }
 
     /** The file's index still named the places of a torn record's entries, where other entries were written later. */
     @Test
     void whatIsWrittenInPlaceOfATornWriteCanBeRead() {
-        assertThatSeed(60054695, EnumSet.noneOf(FaultClass.class));
+        assertThatSeed(60054695, EnumSet.of(FaultClass.DIRECT_IO));
     }
 
     /**
@@ -168,7 +168,7 @@ class SeedsTest {
      */
     @Test
     void whatIsTruncatedIsNotVerifiedAnyMore() {
-        assertThatSeed(100046050, EnumSet.noneOf(FaultClass.class));
+        assertThatSeed(100046050, EnumSet.of(FaultClass.DIRECT_IO));
     }
 
     /** The simulator expected a lost entry back although it was never committed. */

@@ -75,7 +75,7 @@ public final class SimulatedNode {
         this.config = config;
         this.workload = workload;
         this.machine = workload.machine(position, new CurrentDisk(() -> this.disk));
-        this.disk = new FaultyDisk(random.split());
+        this.disk = new FaultyDisk(random.split()).directWrites(world.swarm().directBlockBytes);
         this.promised = new Promised(this, world.checks());
         this.clockOffsetNanos = random.nextLong(1L << 40) - (1L << 39);
         this.drift = world.swarm().has(FaultClass.CLOCK) ? (random.nextDouble() * 2 - 1) * world.swarm().driftMax : 0;
@@ -182,7 +182,7 @@ public final class SimulatedNode {
     /** An operator replaces the disk by an empty one. */
     void wipe() {
         die("is wiped", false);
-        disk = new FaultyDisk(random.split());
+        disk = new FaultyDisk(random.split()).directWrites(world.swarm().directBlockBytes);
         ghost = Optional.of(promised);
         promised = new Promised(this, world.checks());
         machine = workload.machine(position, new CurrentDisk(() -> this.disk));

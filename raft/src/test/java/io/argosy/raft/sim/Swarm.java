@@ -4,6 +4,7 @@ import io.argosy.raft.RaftConfig;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SplittableRandom;
 
@@ -43,6 +44,7 @@ final class Swarm {
     final long fsyncMeanNanos;
     final long maintainNanos;
     final long flushMeanNanos;
+    final OptionalInt directBlockBytes;
 
     // Load.
     final int requestsPerSecond;
@@ -130,6 +132,13 @@ final class Swarm {
         if (random.nextInt(4) > 0 && !without.contains(FaultClass.REST)) {
             faults.add(FaultClass.REST);
         }
+        // Small payloads fill few blocks, so more of the seeds with large payloads write directly.
+        boolean large = payloadBytesMax > 1_000;
+        if (random.nextInt(4) < (large ? 3 : 1) && !without.contains(FaultClass.DIRECT_IO)) {
+            faults.add(FaultClass.DIRECT_IO);
+        }
+        int blockBytes = large ? 1024 << random.nextInt(3) : 512 << random.nextInt(2);
+        directBlockBytes = has(FaultClass.DIRECT_IO) ? OptionalInt.of(blockBytes) : OptionalInt.empty();
     }
 
     /** No faults, a fast network and fast disks: for scripts that make their own trouble. */
@@ -152,6 +161,7 @@ final class Swarm {
         flushMeanNanos = 1_000 * MILLI;
         requestsPerSecond = 50;
         payloadBytesMax = 100;
+        directBlockBytes = OptionalInt.empty();
         strikeMeanNanos = 1_000 * MILLI;
         downMeanNanos = 1_000 * MILLI;
         damageable = 0;

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Random;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -141,8 +142,17 @@ class CrashTest {
 
         /** Power fails, the machine starts again, perhaps several times; then the store is compared with the list. */
         void crash() throws IOException {
+            restartOn(disk.crash());
+        }
+
+        /** As {@link #crash}, but only the process dies, and the page cache survives. */
+        void kill() throws IOException {
+            restartOn(disk.processDied());
+        }
+
+        private void restartOn(FaultyDisk survivor) throws IOException {
             crashes++;
-            disk = disk.crash();
+            disk = survivor;
             while (true) {
                 try {
                     if (random.nextInt(3) == 0) {
@@ -268,6 +278,9 @@ class CrashTest {
             }
             runs++;
             Run run = new Run(seed, (12 + seed % 5 * 9) << 10);
+            if (seed % 7 < 3) {
+                run.disk.directWrites(OptionalInt.of(1024 << seed % 7));
+            }
             try {
                 run.open();
                 run.adopt();
@@ -339,6 +352,43 @@ class CrashTest {
                 }
             }
         }
+    }
+
+    /** Appends of all alignments, direct and buffered, synced and not, cut at each operation by a crash or a kill. */
+    @Test
+    @Tag("R63")
+    void directAppendsSurviveAPowerFailureOrAKillInEveryOperation() throws IOException {
+        long directWrites = 0;
+        for (int variant = 0; variant < 12; variant++) {
+            boolean finished = false;
+            for (int cut = 1; !finished; cut++) {
+                Run run = new Run(variant * 10_000L + cut, 96 << 10);
+                run.disk.directWrites(OptionalInt.of(1024 << variant % 4));
+                run.open();
+                run.adopt();
+                run.disk.losePowerAt(cut);
+                try {
+                    for (int i = 0; i < 10; i++) {
+                        run.append(3, 9000);
+                        if (i % 3 != 1) {
+                            run.sync();
+                        }
+                    }
+                    finished = true;
+                } catch (PowerLostException e) {
+                    if (variant < 8) {
+                        run.crash();
+                    } else {
+                        run.kill();
+                    }
+                    run.append(3, 9000);
+                    run.sync();
+                    run.crash();
+                }
+                directWrites += run.disk.directWriteCount();
+            }
+        }
+        assertThat(directWrites).isGreaterThan(500);
     }
 
     @Test

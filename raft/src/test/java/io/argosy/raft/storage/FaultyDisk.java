@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -23,6 +24,10 @@ import java.util.random.RandomGenerator;
  * power: each unsynced 512-byte sector is old, new or garbage; names survive only if their folder was synced, else each
  * change happened or did not. A failed force drops the pages and the next one succeeds (which is why the store must
  * stop after a failure).
+ *
+ * <p>With {@link #directWrites}, appends bypass the page cache. Such sectors wait in the device's cache until a force,
+ * and survive a loss of power independently of those in the page cache. A direct write that is interrupted, by a kill
+ * as well, or that fails leaves any subset of its blocks.
  */
 public final class FaultyDisk implements Disk {
 
@@ -54,6 +59,8 @@ public final class FaultyDisk implements Disk {
         byte[] durable = new byte[0];
         int durableLength;
         final BitSet dirty = new BitSet();
+        /** The dirty sectors that were written directly. */
+        final BitSet direct = new BitSet();
         /** Sectors that fail when they are read. */
         final BitSet unreadable = new BitSet();
         /** Dirty sectors that the disk will put elsewhere: sector to sector. */
@@ -100,6 +107,7 @@ public final class FaultyDisk implements Disk {
 
         void clean() {
             dirty.clear();
+            direct.clear();
             misdirected.clear();
             sizeDirty = false;
         }
@@ -127,9 +135,22 @@ public final class FaultyDisk implements Disk {
     private Runnable readHook = () -> {};
 
     private long boots;
+    private OptionalInt directBlockBytes = OptionalInt.empty();
+    private long directWriteCount;
 
     public FaultyDisk(RandomGenerator random) {
         this.random = random;
+    }
+
+    /** Appends bypass the page cache in blocks of this size, but for one in four. Returns this disk. */
+    public synchronized FaultyDisk directWrites(OptionalInt blockBytes) {
+        directBlockBytes = blockBytes;
+        return this;
+    }
+
+    /** Direct writes so far, including those before a loss of power. */
+    public synchronized long directWriteCount() {
+        return directWriteCount;
     }
 
     // Faults
@@ -251,6 +272,7 @@ public final class FaultyDisk implements Disk {
     public synchronized FaultyDisk copy() {
         FaultyDisk result = new FaultyDisk(random);
         result.boots = boots;
+        result.directBlockBytes = directBlockBytes;
         names.forEach((path, inode) -> {
             Inode copy = new Inode();
             copy.bytes = inode.bytes.clone();
@@ -294,6 +316,8 @@ public final class FaultyDisk implements Disk {
         }
         FaultyDisk result = new FaultyDisk(random);
         result.boots = boots + 1;
+        result.directBlockBytes = directBlockBytes;
+        result.directWriteCount = directWriteCount;
         survivors.forEach((path, inode) -> {
             Inode survivor = survivor(inode);
             result.names.put(path, survivor);
@@ -306,19 +330,15 @@ public final class FaultyDisk implements Disk {
         Inode result = new Inode();
         result.length = inode.sizeDirty && random.nextBoolean() ? inode.durableLength : inode.length;
         result.bytes = Arrays.copyOf(inode.durable, Math.max(inode.bytes.length, inode.durable.length));
-        // Mostly-new and mostly-old disks as well as mixed ones.
-        int newShare = switch (random.nextInt(4)) {
-            case 0 -> 0;
-            case 1 -> 100;
-            case 2 -> 90;
-            default -> 50;
-        };
+        int bufferedShare = drawNewShare();
+        int directShare = inode.direct.isEmpty() ? 0 : drawNewShare();
         for (int s = inode.dirty.nextSetBit(0); s >= 0; s = inode.dirty.nextSetBit(s + 1)) {
             int from = s * SECTOR_BYTES;
             int to = Math.min(from + SECTOR_BYTES, inode.length);
             if (to <= from) {
                 continue;
             }
+            int newShare = inode.direct.get(s) ? directShare : bufferedShare;
             if (garbage && newShare == 50 && random.nextInt(8) == 0) {
                 for (int i = from; i < to; i++) {
                     result.bytes[i] = (byte) random.nextInt();
@@ -331,6 +351,16 @@ public final class FaultyDisk implements Disk {
         result.durable = Arrays.copyOf(result.bytes, result.length);
         result.durableLength = result.length;
         return result;
+    }
+
+    /** The percentage of unsynced sectors that survive: mostly-new and mostly-old disks as well as mixed ones. */
+    private int drawNewShare() {
+        return switch (random.nextInt(4)) {
+            case 0 -> 0;
+            case 1 -> 100;
+            case 2 -> 90;
+            default -> 50;
+        };
     }
 
     // Disk
@@ -546,11 +576,7 @@ public final class FaultyDisk implements Disk {
                     while (sources[i].hasRemaining()) {
                         // In pieces, as a full disk takes some of it.
                         int piece = Math.min(sources[i].remaining(), SECTOR_BYTES);
-                        if (quotaBytes != Long.MAX_VALUE
-                                && at + piece > inode.length
-                                && usedBytes() + at + piece - inode.length > quotaBytes) {
-                            throw new DiskFullException("quota of " + quotaBytes + " bytes");
-                        }
+                        requireSpaceUpTo(at + piece);
                         put(sources[i], (int) at, piece);
                         at += piece;
                     }
@@ -559,7 +585,60 @@ public final class FaultyDisk implements Disk {
             }
         }
 
+        private void requireSpaceUpTo(long end) throws DiskFullException {
+            if (quotaBytes != Long.MAX_VALUE && end > inode.length && usedBytes() + end - inode.length > quotaBytes) {
+                throw new DiskFullException("quota of " + quotaBytes + " bytes");
+            }
+        }
+
+        @Override
+        public OptionalInt directBlockBytes(long appendBytes) {
+            synchronized (FaultyDisk.this) {
+                return directBlockBytes.isPresent() && random.nextInt(4) > 0 ? directBlockBytes : OptionalInt.empty();
+            }
+        }
+
+        @Override
+        public void writeDirect(ByteBuffer blocks, long position) throws IOException {
+            int blockBytes = directBlockBytes.orElseThrow();
+            if ((position | blocks.remaining()) % blockBytes != 0
+                    || !blocks.isDirect()
+                    || blocks.alignmentOffset(blocks.position(), blockBytes) != 0) {
+                throw new AssertionError("unaligned direct write of " + blocks + " at " + position);
+            }
+            try {
+                before(Operation.WRITE);
+            } catch (PowerLostException e) {
+                throw e;
+            } catch (IOException e) {
+                putBlocks(blocks, (int) position, blockBytes, true);
+                throw e;
+            }
+            synchronized (FaultyDisk.this) {
+                requireOpen();
+                putBlocks(blocks, (int) position, blockBytes, losesPowerNow() && random.nextBoolean());
+                after();
+            }
+        }
+
+        private void putBlocks(ByteBuffer blocks, int position, int blockBytes, boolean partly) throws IOException {
+            synchronized (FaultyDisk.this) {
+                directWriteCount++;
+                misdirects = operations == misdirectAt;
+                for (int at = position; blocks.hasRemaining(); at += blockBytes) {
+                    if (partly && random.nextBoolean()) {
+                        blocks.position(blocks.position() + blockBytes);
+                    } else {
+                        requireSpaceUpTo(at + blockBytes);
+                        put(blocks, at, blockBytes);
+                        inode.direct.set(at / SECTOR_BYTES, (at + blockBytes) / SECTOR_BYTES);
+                    }
+                }
+            }
+        }
+
         private void put(ByteBuffer source, int at, int bytes) {
+            inode.direct.clear(at / SECTOR_BYTES, (at + bytes - 1) / SECTOR_BYTES + 1);
             inode.reserve(at + bytes);
             source.get(inode.bytes, at, bytes);
             inode.dirty.set(at / SECTOR_BYTES, (at + bytes - 1) / SECTOR_BYTES + 1);

@@ -1,0 +1,147 @@
+package io.argosy.raft.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.abort;
+
+import io.argosy.raft.Entry;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.Member;
+import io.argosy.raft.Membership;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.Disk.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Direct appends on the real file system, and the fallbacks where it has none. */
+class DirectWritesTest {
+
+    @TempDir
+    private Path folder;
+
+    private final AtomicLong nanos = new AtomicLong();
+    private final WriteRate rate = new WriteRate(nanos::get);
+    private final List<DirectChannel> opened = new ArrayList<>();
+
+    private FileSystemDisk disk(DirectChannel.Opener opener) {
+        return new FileSystemDisk(RoomCheck.ofThisSystem(), rate, file -> {
+            DirectChannel channel = opener.open(file);
+            opened.add(channel);
+            return channel;
+        });
+    }
+
+    private void assumeDirectIo() throws IOException {
+        Path probe = Files.createFile(folder.resolve("probe"));
+        try {
+            DirectChannel.open(probe).close();
+        } catch (IOException e) {
+            abort("the file system has no direct I/O: " + e);
+        }
+    }
+
+    @Test
+    void onlyLargeAppendsAtAHighRateAreDirect() throws IOException {
+        assumeDirectIo();
+        try (DiskFile file = disk(DirectChannel::open).open(folder.resolve("file"), true)) {
+            for (int i = 0; i < 10; i++) {
+                nanos.addAndGet(WriteRate.WINDOW_NANOS);
+                assertThat(file.directBlockBytes(WriteRate.HIGH_BYTES - 1)).isEmpty();
+            }
+
+            assertThat(file.directBlockBytes(FileSystemDisk.DIRECT_BYTES_MIN)).isPresent();
+            assertThat(file.directBlockBytes(FileSystemDisk.DIRECT_BYTES_MIN - 1))
+                    .isEmpty();
+
+            nanos.addAndGet(WriteRate.HOLD_NANOS - 1);
+            assertThat(file.directBlockBytes(1 << 20)).isPresent();
+            nanos.incrementAndGet();
+            assertThat(file.directBlockBytes(1 << 20)).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 16})
+    void directAppendsAreReadBack(int blocksPerUnit) throws IOException {
+        assumeDirectIo();
+
+        appendAndReadBack(disk(file -> {
+            DirectChannel real = DirectChannel.open(file);
+            return new DirectChannel(real.channel(), real.blockBytes() * blocksPerUnit);
+        }));
+
+        assertThat(opened).isNotEmpty().noneMatch(direct -> direct.channel().isOpen());
+    }
+
+    @Test
+    void aFileSystemWithoutDirectIoIsWrittenThroughThePageCache() throws IOException {
+        appendAndReadBack(disk(file -> {
+            throw new IOException("Invalid argument");
+        }));
+    }
+
+    @Test
+    void aRejectedDirectWriteIsRepeatedThroughThePageCache() throws IOException {
+        assumeDirectIo();
+
+        // Java rejects writes that are not aligned to the real block size.
+        appendAndReadBack(
+                disk(file -> new DirectChannel(DirectChannel.open(file).channel(), 256)));
+
+        assertThat(opened).isNotEmpty();
+    }
+
+    @Test
+    void blocksAreAtLeastAPageAndAtMost64KiB() throws IOException {
+        assertThat(DirectChannel.alignmentFor(512)).isEqualTo(4096);
+        assertThat(DirectChannel.alignmentFor(16 << 10)).isEqualTo(16 << 10);
+        assertThatThrownBy(() -> DirectChannel.alignmentFor(128 << 10)).hasMessageContaining("131072");
+        assertThatThrownBy(() -> DirectChannel.alignmentFor(6000)).hasMessageContaining("6000");
+    }
+
+    /** The sizes make the staging buffer grow, overflow in the middle of an append, and shrink again. */
+    private void appendAndReadBack(Disk disk) throws IOException {
+        rate.isHighAfter(WriteRate.HIGH_BYTES);
+        Random random = new Random(1);
+        Path data = folder.resolve("store");
+        RaftConfig.Storage config = new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 16 << 20, 0);
+        int[][] appends = {{700}, {200_000, 5}, {100}, {300_001}, {3 << 20, 2 << 20}, {9 << 20}, {2 << 20}, {9}};
+        List<Entry> written = new ArrayList<>();
+        try (LocalStore store = LocalStore.openStepped(disk, data, config, () -> new UUID(1, random.nextLong()))) {
+            store.adopt("g", new Membership(new UUID(7, 7), List.of(new Member(new ReplicaId(1), store.storeUuid()))));
+            for (int[] sizes : appends) {
+                int from = written.size();
+                for (int size : sizes) {
+                    byte[] payload = new byte[size];
+                    random.nextBytes(payload);
+                    written.add(Entry.of(written.size() + 2L, 1, EntryType.COMMAND, ByteBuffer.wrap(payload)));
+                }
+                store.log().append(written.subList(from, written.size()));
+                assertThatItHolds(store.log(), written.subList(from, written.size()));
+            }
+        }
+        try (LocalStore store = LocalStore.openStepped(disk, data, config, () -> new UUID(1, random.nextLong()))) {
+            store.log().verify();
+            assertThat(store.log().damage()).isEmpty();
+            assertThatItHolds(store.log(), written);
+        }
+    }
+
+    private static void assertThatItHolds(RaftLog log, List<Entry> entries) throws IOException {
+        for (Entry entry : entries) {
+            assertThat(log.read(entry.index(), 1).get(0).payload()).isEqualTo(entry.payload());
+        }
+    }
+}
