@@ -101,10 +101,12 @@ public final class LiveTerm {
 
         private long saidNanos;
         private boolean looksAgain;
+        private final SubscriptionHistory history;
         public final Outage outage;
 
-        Room(Key key, String topicName, Subscription subscription, Outage outage) {
-            this.outage = outage;
+        Room(Key key, String topicName, Subscription subscription, SubscriptionHistory history) {
+            this.history = history;
+            this.outage = history.outage;
             this.key = key;
             this.topicName = topicName;
             this.subscription = subscription;
@@ -240,12 +242,8 @@ public final class LiveTerm {
     private final ResponsesInFlight responses = new ResponsesInFlight();
     private final Map<Key, Room> rooms = new LinkedHashMap<>();
     private final Map<Integer, Set<Room>> roomsOfTopic = new HashMap<>();
-    /** The subscriptions whose leases from earlier terms this leader has adjusted. */
-    private final Set<Key> takenOver = new HashSet<>();
-    /** The {@link PushLeases#deliveryNanos} of subscriptions that were suspended with unconfirmed leases. */
-    private final Map<Key, Map<Long, Long>> deliveryNanos = new LinkedHashMap<>();
-    /** They outlast rooms, which each seek and each change of a topic replaces. Other threads read it. */
-    private final Map<Key, Outage> outages = new ConcurrentHashMap<>();
+    /** Other threads read it. */
+    private final Map<Key, SubscriptionHistory> histories = new ConcurrentHashMap<>();
 
     private final Set<String> knownGroups = new HashSet<>();
     /** Calls of groups that are about to go on elsewhere. */
@@ -398,18 +396,20 @@ public final class LiveTerm {
     /** Call it every few seconds. */
     public void confirmOldLeases() {
         rooms.values().forEach(room -> room.subscription.held.pushLeases.confirmOld());
-        List.copyOf(deliveryNanos.keySet()).stream()
-                .filter(key -> !suspended.containsKey(key) && !rooms.containsKey(key))
-                .forEach(this::openToConfirm);
+        histories.forEach((key, history) -> {
+            if (!history.deliveryNanos.isEmpty() && !suspended.containsKey(key) && !rooms.containsKey(key)) {
+                openToConfirm(key, history);
+            }
+        });
     }
 
     /** Only an open subscription confirms its leases, and a busy consumer may not open it in time. */
-    private void openToConfirm(Key key) {
+    private void openToConfirm(Key key, SubscriptionHistory history) {
         boolean hasLeases = applied.copyOf(key.group, key.topicId).values().stream()
                 .anyMatch(queue -> !queue.leases().isEmpty());
         topics.topic(key.topicId)
                 .filter(topic -> hasLeases)
-                .ifPresentOrElse(topic -> newRoom(key, topic), () -> deliveryNanos.remove(key));
+                .ifPresentOrElse(topic -> newRoom(key, topic), history.deliveryNanos::clear);
     }
 
     /** Lets time pass at once, in a test of an application. The clock must have moved already. */
@@ -424,12 +424,12 @@ public final class LiveTerm {
 
     /** Call it every few seconds: what operators are told stays true while no consumer asks. */
     public void lookAtOutages() {
-        outages.values().forEach(Outage::waits);
+        histories.values().forEach(history -> history.outage.waits());
     }
 
     /** Empty unless everything fails. Any thread. */
     public Optional<Outage.Waiting> waiting(Key key) {
-        return Optional.ofNullable(outages.get(key)).flatMap(Outage::told);
+        return Optional.ofNullable(histories.get(key)).flatMap(history -> history.outage.told());
     }
 
     /** A connection of the client ended: perhaps its last answers with it. */
@@ -465,9 +465,7 @@ public final class LiveTerm {
     }
 
     public void topicDeleted(int topicId) {
-        takenOver.removeIf(key -> key.topicId == topicId);
-        deliveryNanos.keySet().removeIf(key -> key.topicId == topicId);
-        outages.keySet().removeIf(key -> key.topicId == topicId);
+        histories.keySet().removeIf(key -> key.topicId == topicId);
         Optional.ofNullable(roomsOfTopic.remove(topicId)).orElse(Set.of()).forEach(room -> {
             rooms.remove(room.key);
             room.close();
@@ -488,9 +486,7 @@ public final class LiveTerm {
     /** What is known of the group ahead of the log is void; later calls find what is applied. */
     public void groupDeleted(String group) {
         knownGroups.remove(group);
-        takenOver.removeIf(key -> key.group.equals(group));
-        deliveryNanos.keySet().removeIf(key -> key.group.equals(group));
-        outages.keySet().removeIf(key -> key.group.equals(group));
+        histories.keySet().removeIf(key -> key.group.equals(group));
         for (Room room : List.copyOf(rooms.values())) {
             if (room.key.group.equals(group)) {
                 close(room);
@@ -508,9 +504,8 @@ public final class LiveTerm {
             return false;
         }
         Optional.ofNullable(rooms.get(key)).ifPresent(room -> {
-            Map<Long, Long> unconfirmed = room.subscription.held.pushLeases.deliveryNanos();
-            if (!unconfirmed.isEmpty()) {
-                deliveryNanos.putIfAbsent(key, unconfirmed);
+            if (room.history.deliveryNanos.isEmpty()) {
+                room.history.deliveryNanos.putAll(room.subscription.held.pushLeases.deliveryNanos());
             }
             close(room);
         });
@@ -597,9 +592,7 @@ public final class LiveTerm {
         proposer.abandon();
         rooms.clear();
         roomsOfTopic.clear();
-        takenOver.clear();
-        deliveryNanos.clear();
-        outages.clear();
+        histories.clear();
         knownGroups.clear();
         waiting.forEach(call -> call.notLeader.run());
         closing.forEach(room -> {
@@ -632,14 +625,14 @@ public final class LiveTerm {
             }
         };
         Ends ends = new Ends(key.group, topic.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX));
-        Outage outage = outages.computeIfAbsent(
+        SubscriptionHistory history = histories.computeIfAbsent(
                 key,
-                first -> new Outage(
+                first -> new SubscriptionHistory(new Outage(
                         key.group,
                         topic.name(),
                         () -> policies.waitsIfAllFail(key.group),
                         consumers::steadyMillis,
-                        clock));
+                        clock)));
         Subscription subscription = new Subscription(
                 key.group,
                 key.topicId,
@@ -650,10 +643,10 @@ public final class LiveTerm {
                 journal,
                 filterLooks,
                 ends,
-                outage,
+                history.outage,
                 consumers);
         subscription.held.handlesFrom(applied.handlesFrom(key.group));
-        Room room = new Room(key, topic.name(), subscription, outage);
+        Room room = new Room(key, topic.name(), subscription, history);
         ends.room = Optional.of(room);
         filterLooks.attach(room);
         rooms.put(key, room);
@@ -753,12 +746,16 @@ public final class LiveTerm {
         room.advancedMeanwhile.clear();
         HeldMessages held = room.subscription.held;
         held.doubtEarlierLeaders(beganMillis);
-        if (takenOver.add(room.key)) {
+        if (!room.history.takenOver) {
+            room.history.takenOver = true;
             held.pushLeases.takeOver(beganMillis, graceEndMillis);
         }
         // A connection may have ended while the subscription was closed, after a seek for example.
         held.autoRenewingClients().forEach(client -> held.pushLeases.shortenIfDisconnected(client, clock.millis()));
-        Optional.ofNullable(deliveryNanos.remove(room.key)).ifPresent(held.pushLeases::restoreDeliveryNanos);
+        if (!room.history.deliveryNanos.isEmpty()) {
+            held.pushLeases.restoreDeliveryNanos(room.history.deliveryNanos);
+            room.history.deliveryNanos.clear();
+        }
         room.open = true;
         held.expire(clock.millis());
         List<Runnable> waiting = List.copyOf(room.whenOpen);
