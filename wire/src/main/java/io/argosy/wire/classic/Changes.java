@@ -34,6 +34,9 @@ import java.util.function.Function;
 /** What {@code mqadmin} and the dashboard change: operators' calls, which need a user of the cluster and its rights. */
 final class Changes {
 
+    static final int CREATE_TOPIC = 17;
+    static final int DELETE_TOPIC = 215;
+
     /** The group ends a pause by itself; nobody waits for that. */
     private static final long ENDLESS_MILLIS = Duration.ofDays(3650).toMillis();
 
@@ -129,9 +132,11 @@ final class Changes {
 
     void deleteTopic(Request request) {
         String name = request.text("topic");
-        // Tools delete the two of a group with it, and it may never have had them.
-        boolean mayBeMissing =
-                name.startsWith(ResourceNames.RETRY_PREFIX) || name.startsWith(ResourceNames.DEAD_LETTER_PREFIX);
+        // Tools delete a group's retry and dead-letter topics, which may never have existed. A Go client would see
+        // "not found" as a timeout.
+        boolean mayBeMissing = GoClient.sent(request.frame)
+                || name.startsWith(ResourceNames.RETRY_PREFIX)
+                || name.startsWith(ResourceNames.DEAD_LETTER_PREFIX);
         change(
                 request,
                 AdminGrpc.getDeleteTopicMethod(),

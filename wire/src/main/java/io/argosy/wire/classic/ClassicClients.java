@@ -155,7 +155,8 @@ public final class ClassicClients implements SecondProtocol {
         commands.put(Sending.SEND_BATCH, sending::send);
         commands.put(34, request -> request.connection.sessions().heartbeat(request));
         commands.put(35, request -> request.connection.sessions().unregister(request));
-        commands.put(38, request -> request.connection.sessions().members(request));
+        commands.put(
+                Sessions.CONSUMER_LIST, request -> request.connection.sessions().members(request));
         Pulling pulling = new Pulling(parts.self, parts.routes, parts.namespaces, parts.ends, parts.clock);
         commands.put(11, pulling::pull);
         commands.put(361, pulling::pull);
@@ -198,8 +199,8 @@ public final class ClassicClients implements SecondProtocol {
         forOperators(ClientsForTools.STATE, seen::state);
         forOperators(ClientsForTools.DELIVER, seen::deliver);
         Changes changes = new Changes(tools, leads);
-        forOperators(17, TopicCreation.orAsProducer(changes::topic));
-        forOperators(215, changes::deleteTopic);
+        forOperators(Changes.CREATE_TOPIC, TopicCreation.orAsProducer(changes::topic));
+        forOperators(Changes.DELETE_TOPIC, changes::deleteTopic);
         forOperators(200, changes::group);
         forOperators(207, changes::deleteGroup);
         forOperators(222, changes::seek);

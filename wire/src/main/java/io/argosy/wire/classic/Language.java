@@ -31,13 +31,6 @@ final class Language {
         return name.equals("JAVA") || name.equals("GO");
     }
 
-    /**
-     * Whether clients do not look at the code of the answer when they send a message back: those in Go, up to 2.1.2.
-     */
-    static boolean takesAnyAnswerForSuccess(int number) {
-        return name(number).equals("GO");
-    }
-
     /** Returns whether this is the C++ client, which the Python binding also uses. */
     static boolean isCpp(int number) {
         return name(number).equals("CPP");

@@ -44,6 +44,9 @@ final class Pulling {
 
     private static final java.time.Duration PATIENCE = java.time.Duration.ofSeconds(5);
 
+    /** The C++ client waits for 5 s, and then starts at the end of the queue, so the failure must reach it earlier. */
+    private static final java.time.Duration OFFSET_QUERY_TIMEOUT = java.time.Duration.ofSeconds(4);
+
     /** The request for the place of a group. */
     static final int COMMITTED = 14;
 
@@ -60,6 +63,9 @@ final class Pulling {
 
     /** The same for what failed, which has to wait for longer than that anyway. */
     private static final long NO_RETRIES_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** Keeps a consumer from polling in a tight loop while no replica knows its filter. */
+    private static final long REDIRECT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private static final String SQL = "SQL92";
 
@@ -104,6 +110,12 @@ final class Pulling {
                     stored -> answer(request, Result.MOVED, topic, queueId, Math.max(0, stored), ByteString.EMPTY));
             return;
         }
+        if (needsHeartbeat(request)) {
+            request.connection.later(
+                    REDIRECT_NANOS,
+                    () -> answer(request, Result.NOTHING_YET, topic, queueId, offset, ByteString.EMPTY));
+            return;
+        }
         PullMessageRequest pull = PullMessageRequest.newBuilder()
                 .setGroup(Request.resource(group))
                 .setMessageQueue(queue(topic, queueId))
@@ -127,6 +139,22 @@ final class Pulling {
                 java.time.Duration.ofMillis(waitMillis).plusSeconds(10),
                 PullMessageResponse.parser(),
                 answers -> pulled(request, topic, queueId, offset, answers));
+    }
+
+    /**
+     * Returns whether the filter of a pull is unknown until the next heartbeat on its connection. A Go push consumer
+     * labels every pull as a tag filter, and cannot evaluate an SQL filter itself. Its pull is redirected to another
+     * replica, which has normally received a heartbeat.
+     */
+    private static boolean needsHeartbeat(Request request) {
+        String topic = request.text("topic");
+        return GoClient.sent(request.frame)
+                && (request.numberOr("sysFlag", 0) & HAS_SUBSCRIPTION) == 0
+                && !StoredForm.isRetry(topic)
+                && request.connection
+                        .sessions()
+                        .wanted(request.text("consumerGroup"), topic)
+                        .isEmpty();
     }
 
     /** As the client said in its last heartbeat, or says now. */
@@ -257,13 +285,14 @@ final class Pulling {
         fields.put("nextBeginOffset", Long.toString(next));
         fields.put("minOffset", Long.toString(now.min()));
         fields.put("maxOffset", Long.toString(Math.max(next, now.max())));
-        fields.put("suggestWhichBrokerId", Integer.toString(turn(request.connection, queueId)));
+        fields.put("suggestWhichBrokerId", Integer.toString(turn(request, queueId)));
         request.answer(code, code == Result.DONE ? "" : "no message", fields, messages);
     }
 
     /** The replica to ask next: each has its queues, so that the death of one stops only some of them. */
-    private int turn(ClassicConnection connection, int queueId) {
-        boolean here = !connection.isLeaving();
+    private int turn(Request request, int queueId) {
+        ClassicConnection connection = request.connection;
+        boolean here = !connection.isLeaving() && !needsHeartbeat(request);
         List<Replica> living = routes.ownGroups().stream()
                 .findFirst()
                 .map(group -> group.replicas().stream()
@@ -324,7 +353,7 @@ final class Pulling {
                         .setMessageQueue(queue(topic, queueId))
                         .setUnknownFields(StoredForm.own(Field.newBuilder().addVarint(1)))
                         .build(),
-                PATIENCE,
+                OFFSET_QUERY_TIMEOUT,
                 GetOffsetResponse.parser(),
                 answers -> {
                     Status status = answers.get(0).getStatus();

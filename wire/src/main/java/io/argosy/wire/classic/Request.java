@@ -169,14 +169,10 @@ final class Request {
             } else {
                 connection.end();
             }
-        } else if (frame.code() == Retries.SEND_BACK
-                && code != Result.DONE
-                && Language.takesAnyAnswerForSuccess(frame.language())) {
-            // It would go on behind a message of which there is no copy. Without an answer it keeps the message, and
-            // tries again.
+        } else if (code != Result.DONE && GoClient.ignoresResponseCode(frame)) {
             log.debug(
-                    "cannot accept a failed message from a remoting consumer for retry group={} address={} reason={}",
-                    textOr("group", ""),
+                    "a failed request of a Go client gets no response code={} address={} reason={}",
+                    frame.code(),
                     connection.client().address(),
                     why);
             connection.leaveUnanswered(this);

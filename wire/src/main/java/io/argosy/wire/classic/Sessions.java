@@ -64,6 +64,9 @@ final class Sessions {
     /** Of one connection. */
     static final int GROUPS_MAX = 256;
 
+    /** The request for the client IDs of a consumer group. */
+    static final int CONSUMER_LIST = 38;
+
     private static final String PRODUCER = "producer:";
 
     /** The client then asks for them, and shares the queues again. */
