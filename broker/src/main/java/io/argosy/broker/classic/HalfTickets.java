@@ -23,7 +23,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,10 +42,8 @@ public final class HalfTickets implements Tickets {
     /** Between two looks, as a multiple of the time that the last one took. */
     private static final int PAUSES = 20;
 
-    private static final long PAUSE_MILLIS_MIN = 1000;
-
-    /** The longest pause. If more than this remains, the clock was set back. */
-    private static final long PAUSE_MILLIS_MAX = 60_000;
+    private static final long PAUSE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
+    private static final long PAUSE_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
 
     /** The row budget of one look. The next look continues where this one stopped. */
     private static final int ROWS_MAX = 10_000;
@@ -58,9 +58,10 @@ public final class HalfTickets implements Tickets {
     private final Supplier<Namespaces> namespaces;
     private final Executor background;
     private final InstantSource clock;
+    private final LongSupplier nanoClock;
 
     private final AtomicBoolean looking = new AtomicBoolean();
-    private volatile long nextMillis;
+    private volatile long nextNanos;
     private volatile Map<String, Set<String>> open = Map.of();
 
     // The pass in progress; only the thread that has set `looking` uses these two.
@@ -70,6 +71,8 @@ public final class HalfTickets implements Tickets {
     /**
      * @param brokerGroup its name
      * @param background for reading all open transactions; it may refuse
+     * @param clock for the age of half messages
+     * @param nanoClock monotonic, for the pause between two scans
      */
     public HalfTickets(
             String brokerGroup,
@@ -78,8 +81,9 @@ public final class HalfTickets implements Tickets {
             Topics topics,
             Supplier<Namespaces> namespaces,
             Executor background,
-            InstantSource clock) {
-        this(brokerGroup, waiting, bodies, topics, namespaces, background, clock, ROWS_MAX);
+            InstantSource clock,
+            LongSupplier nanoClock) {
+        this(brokerGroup, waiting, bodies, topics, namespaces, background, clock, nanoClock, ROWS_MAX);
     }
 
     HalfTickets(
@@ -90,6 +94,7 @@ public final class HalfTickets implements Tickets {
             Supplier<Namespaces> namespaces,
             Executor background,
             InstantSource clock,
+            LongSupplier nanoClock,
             int rowsMax) {
         this.rowsMax = rowsMax;
         this.brokerGroup = brokerGroup;
@@ -99,6 +104,8 @@ public final class HalfTickets implements Tickets {
         this.namespaces = namespaces;
         this.background = background;
         this.clock = clock;
+        this.nanoClock = nanoClock;
+        this.nextNanos = nanoClock.getAsLong();
     }
 
     @Override
@@ -117,8 +124,7 @@ public final class HalfTickets implements Tickets {
     /** As the last look found them; only those about which producers are asked. */
     @Override
     public Map<String, Set<String>> open() {
-        long leftMillis = nextMillis - clock.millis();
-        if ((leftMillis <= 0 || leftMillis > PAUSE_MILLIS_MAX) && looking.compareAndSet(false, true)) {
+        if (nanoClock.getAsLong() - nextNanos >= 0 && looking.compareAndSet(false, true)) {
             try {
                 background.execute(this::look);
             } catch (RejectedExecutionException busy) {
@@ -129,9 +135,9 @@ public final class HalfTickets implements Tickets {
     }
 
     private void look() {
-        long beginMillis = clock.millis();
+        long beginNanos = nanoClock.getAsLong();
         try {
-            if (scanOn(beginMillis - OrphanChecks.FIRST_MILLIS + 1)) {
+            if (scanOn(clock.millis() - OrphanChecks.FIRST_MILLIS + 1)) {
                 open = Map.copyOf(foundInPass);
                 foundInPass.clear();
                 next = FIRST;
@@ -143,9 +149,9 @@ public final class HalfTickets implements Tickets {
         } catch (RuntimeException e) {
             log.warn("cannot look up open transactions of remoting producers, retrying", e);
         } finally {
-            long nowMillis = clock.millis();
-            nextMillis = nowMillis
-                    + Math.min(PAUSE_MILLIS_MAX, Math.max(PAUSE_MILLIS_MIN, PAUSES * (nowMillis - beginMillis)));
+            long nowNanos = nanoClock.getAsLong();
+            nextNanos =
+                    nowNanos + Math.min(PAUSE_NANOS_MAX, Math.max(PAUSE_NANOS_MIN, PAUSES * (nowNanos - beginNanos)));
             looking.set(false);
         }
     }

@@ -18,11 +18,11 @@ import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.name.Namespaces;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,14 +33,31 @@ final class HalfTicketsTest {
     private static final long DAY_MILLIS = 86_400_000;
 
     private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
-    private final HalfTickets tickets = new HalfTickets(
-            "g1",
-            leader.waiting,
-            leader.bodies,
-            leader.topics,
-            () -> Namespaces.of(List.of("shop")),
-            Runnable::run,
-            leader.clock);
+    private long nanos;
+    private long clockErrorMillis;
+
+    @BeforeEach
+    void raiseLevel() {
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+    }
+
+    private HalfTickets tickets(int rowsMax) {
+        return new HalfTickets(
+                "g1",
+                leader.waiting,
+                leader.bodies,
+                leader.topics,
+                () -> Namespaces.of(List.of("shop")),
+                Runnable::run,
+                () -> leader.clock.instant().plusMillis(clockErrorMillis),
+                () -> nanos,
+                rowsMax);
+    }
+
+    private void advanceToNextCheck() {
+        leader.nowMillis.addAndGet(OrphanChecks.FIRST_MILLIS);
+        nanos += TimeUnit.MILLISECONDS.toNanos(OrphanChecks.FIRST_MILLIS);
+    }
 
     private void half(String topic, String group) {
         ClassicPart part = ClassicPart.newBuilder()
@@ -68,14 +85,14 @@ final class HalfTicketsTest {
 
     @Test
     void groupsAreKnownByTheirOpenTransactionsOnceTheyAreAskedAboutThem() {
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        HalfTickets tickets = tickets(100);
         half("bills", "tx");
         half("letters", "tx");
         half("shop%bills", "tx");
         half("shop%bills", "shop%old");
         assertThat(tickets.open()).isEmpty();
 
-        leader.nowMillis.addAndGet(OrphanChecks.FIRST_MILLIS);
+        advanceToNextCheck();
 
         tickets.open(); // Looks, and tells what it knew before.
         assertThat(tickets.open())
@@ -85,48 +102,31 @@ final class HalfTicketsTest {
                         "shop%old", Set.of("shop%bills")));
     }
 
-    /** The clock is a day ahead during the whole first lookup, or only at its end. */
     @ParameterizedTest
-    @ValueSource(longs = {DAY_MILLIS, 0})
-    void aClockThatIsCorrectedDoesNotSuspendTheLookups(long errorAtStartMillis) {
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
-        Queue<Long> errors = new ArrayDeque<>(List.of(errorAtStartMillis, errorAtStartMillis, DAY_MILLIS));
-        HalfTickets corrected = new HalfTickets(
-                "g1",
-                leader.waiting,
-                leader.bodies,
-                leader.topics,
-                () -> Namespaces.of(List.of()),
-                Runnable::run,
-                () -> leader.clock.instant().plusMillis(errors.isEmpty() ? 0 : errors.remove()));
-        assertThat(corrected.open()).isEmpty();
+    @ValueSource(longs = {DAY_MILLIS, 30_000})
+    void aClockThatIsSetBackDoesNotSuspendTheLookups(long errorMillis) {
+        HalfTickets tickets = tickets(100);
+        clockErrorMillis = errorMillis;
+        assertThat(tickets.open()).isEmpty();
 
+        clockErrorMillis = 0;
         half("bills", "tx");
-        leader.nowMillis.addAndGet(OrphanChecks.FIRST_MILLIS);
+        advanceToNextCheck();
 
-        assertThat(corrected.open()).containsOnlyKeys("tx");
+        assertThat(tickets.open()).containsOnlyKeys("tx");
     }
 
     @Test
     void aLookStopsAtItsRowBudgetAndTheNextOneContinues() {
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        HalfTickets budgeted = tickets(2);
         List.of("a", "b", "c").forEach(group -> half("bills", group));
-        HalfTickets budgeted = new HalfTickets(
-                "g1",
-                leader.waiting,
-                leader.bodies,
-                leader.topics,
-                () -> Namespaces.of(List.of()),
-                Runnable::run,
-                leader.clock,
-                2);
 
-        leader.nowMillis.addAndGet(OrphanChecks.FIRST_MILLIS);
+        advanceToNextCheck();
         assertThat(budgeted.open()).containsOnlyKeys("a", "b");
-        leader.nowMillis.addAndGet(OrphanChecks.FIRST_MILLIS);
+        advanceToNextCheck();
         assertThat(budgeted.open()).containsOnlyKeys("a", "b", "c");
 
-        leader.nowMillis.addAndGet(OrphanChecks.FIRST_MILLIS);
+        advanceToNextCheck();
         assertThat(budgeted.open()).as("an incomplete pass forgets nothing").containsOnlyKeys("a", "b", "c");
     }
 }
