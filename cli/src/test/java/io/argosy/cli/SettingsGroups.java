@@ -184,7 +184,7 @@ public final class SettingsGroups implements AutoCloseable {
             }
         }
 
-        /** It answers as a broker group below feature level 13 does. */
+        /** Makes this broker group report that it does not enforce tenant limits, as below feature level 13. */
         public void ignoreTenantLimits() {
             enforcesTenantLimits = false;
         }

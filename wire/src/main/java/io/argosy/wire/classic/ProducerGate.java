@@ -31,7 +31,8 @@ public interface ProducerGate {
     }
 
     /**
-     * Returns why the leader would reject a send whatever its content: a missing permission or an exhausted quota.
+     * Returns the error for a send if the sender lacks the permission or has exhausted a quota. Neither check needs
+     * the messages.
      *
      * @param user empty for a client without a valid key
      * @param topic the full name
