@@ -3,6 +3,7 @@ package io.argosy.broker.classic;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.consume.RemotingConsumers;
+import io.argosy.broker.filter.Filter;
 import io.argosy.broker.group.QueueRef;
 import io.argosy.broker.leader.CallContext;
 import io.argosy.broker.leader.Timers;
@@ -49,6 +50,8 @@ public final class RemotingGroups implements RemotingConsumers {
 
         final Map<QueueRef, Long> pulled = new ConcurrentHashMap<>();
 
+        final PeerFilters peerFilters = new PeerFilters();
+
         /** Removes a group without members. Used on the thread of the timers. */
         Timers.Handle expiry = () -> {};
 
@@ -69,6 +72,7 @@ public final class RemotingGroups implements RemotingConsumers {
     void publish(String name, GroupMembership membership) {
         Group group = groups.computeIfAbsent(name, first -> new Group());
         group.membership = membership;
+        group.peerFilters.retain(membership);
         group.expiry.cancel();
         if (!membership.members().isEmpty()) {
             return;
@@ -186,6 +190,12 @@ public final class RemotingGroups implements RemotingConsumers {
                 .filter(commit -> own.filter(commit.set::overlaps).isPresent())
                 .mapToLong(Commit::offset)
                 .min();
+    }
+
+    @Override
+    public Filter filterOfPull(CallContext caller, String name, String topic, Filter own) {
+        Group group = groups.get(name);
+        return group == null ? own : group.peerFilters.filterOfPull(group.membership, caller.client(), topic, own);
     }
 
     /** Every set reads the retry topic, and clients pass all of its messages to their listener without filtering. */

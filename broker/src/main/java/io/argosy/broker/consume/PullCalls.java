@@ -454,7 +454,8 @@ final class PullCalls {
         }
 
         private CompletableFuture<Scout.Sight> find(long max) {
-            return filter.isAll()
+            Filter applied = classic ? consuming.remoting().filterOfPull(context, group, topic.name(), filter) : filter;
+            return applied.isAll()
                     ? consuming
                             .queueMessages()
                             .read(topic.topicId(), queueId, from, messagesMax, memory.loadBytesMax())
@@ -465,7 +466,7 @@ final class PullCalls {
                                     messages))
                     : consuming
                             .scout()
-                            .look(topic.topicId(), queueId, filter, from, max, messagesMax, memory.loadBytesMax());
+                            .look(topic.topicId(), queueId, applied, from, max, messagesMax, memory.loadBytesMax());
         }
 
         private void found(Scout.Sight sight) {

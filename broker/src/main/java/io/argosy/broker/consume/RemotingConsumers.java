@@ -1,5 +1,6 @@
 package io.argosy.broker.consume;
 
+import io.argosy.broker.filter.Filter;
 import io.argosy.broker.group.QueueRef;
 import io.argosy.broker.leader.CallContext;
 import io.argosy.broker.queue.StoredMessage;
@@ -24,6 +25,15 @@ public interface RemotingConsumers {
     /** Returns whether a message of the group's retry topic is for other members only. */
     default boolean isRetryOfOthers(CallContext caller, String group, StoredMessage message) {
         return false;
+    }
+
+    /**
+     * Returns the filter to apply to a pull. It can match more than the consumer's own filter.
+     *
+     * @param topic the full name
+     */
+    default Filter filterOfPull(CallContext caller, String group, String topic, Filter own) {
+        return own;
     }
 
     /** Records that a consumer received the messages below the offset. */

@@ -3,6 +3,7 @@ package io.argosy.broker.filter;
 import io.argosy.broker.message.MessageScan;
 import io.argosy.wire.batch.BytesHash;
 import io.argosy.wire.name.AttributeRules;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -31,7 +32,15 @@ public final class Filter {
     private final int[] tagHashes;
     private final Optional<SqlNode> condition;
 
+    /** A message also matches if it matches one of these. Empty unless there is a condition. */
+    private final List<Filter> alternatives;
+
     private Filter(String text, Set<String> tags, Optional<SqlNode> condition) {
+        this(text, tags, condition, List.of());
+    }
+
+    private Filter(String text, Set<String> tags, Optional<SqlNode> condition, List<Filter> alternatives) {
+        this.alternatives = List.copyOf(alternatives);
         this.text = text;
         this.tags = tags;
         this.tagHashes = tags.stream().mapToInt(BytesHash::ofTag).toArray();
@@ -86,6 +95,17 @@ public final class Filter {
         return new Filter(SQL + stripped, Set.of(), Optional.of(SqlParser.parse(stripped)));
     }
 
+    /**
+     * Returns a filter that matches the messages of this SQL92 filter and those of the others. The result is only for
+     * matching: its {@link #expression()} cannot be parsed.
+     */
+    public Filter or(List<Filter> others) {
+        if (condition.isEmpty()) {
+            throw new IllegalStateException("not a SQL92 filter: " + text);
+        }
+        return others.isEmpty() ? this : new Filter(text + " or " + others, tags, condition, others);
+    }
+
     public boolean isAll() {
         return tags.isEmpty() && condition.isEmpty();
     }
@@ -120,6 +140,11 @@ public final class Filter {
     public boolean matches(MessageScan message) {
         if (isAll()) {
             return true;
+        }
+        for (Filter alternative : alternatives) {
+            if (alternative.matches(message)) {
+                return true;
+            }
         }
         return condition.isPresent()
                 ? holds(condition.get(), Properties.of(message))

@@ -8,12 +8,14 @@ import com.google.protobuf.Parser;
 import com.google.protobuf.UnknownFieldSet;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.command.CreateTopic;
+import io.argosy.broker.filter.Filter;
 import io.argosy.broker.group.QueueRef;
 import io.argosy.broker.leader.Access;
 import io.argosy.broker.leader.CallContext;
 import io.argosy.broker.leader.LeaderCall;
 import io.argosy.broker.leader.ManualTimers;
 import io.argosy.broker.leader.TopicUse;
+import io.argosy.broker.message.MessageScan;
 import io.argosy.broker.queue.StoredMessage;
 import io.argosy.broker.state.InMemoryStateStore;
 import io.argosy.proto.v1.ClassicPart;
@@ -35,6 +37,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -119,6 +122,51 @@ final class MemberSetsTest {
         return groups.conflicts("g").stream()
                 .map(conflict -> (conflict.getKind() + " " + conflict.getTopic()).strip())
                 .toList();
+    }
+
+    /** Returns the tags among w, x, y and z that a pull of the member with this filter gets. */
+    private String pulledTags(String member, Filter own) {
+        Filter applied = groups.filterOfPull(context(member), "g", "t", own);
+        MessageScan scan = new MessageScan();
+        return Stream.of("w", "x", "y", "z")
+                .filter(tag -> scan.scan(retry("t", tag).bytes()) && applied.matches(scan))
+                .collect(Collectors.joining());
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = ';',
+            quoteCharacter = '"',
+            value = {"t:TAGS = 'y'; xy", "t:y || z; xyz", "t:*; wxyz", "u:*; x", "t:= invalid; x"})
+    void aSqlFilterAlsoSelectsTheMessagesOfMembersThatShareTheQueues(String other, String tags) {
+        watch(member("a", "t:TAGS = 'x'"));
+        watch(member("b", other));
+
+        assertThat(pulledTags("a", Filter.ofSql("TAGS = 'x'"))).isEqualTo(tags);
+    }
+
+    @Test
+    void aLongFilterAppliesToOtherMembersFromItsFirstPullUntilItsMemberChangesIt() {
+        String longFilter = "TAGS = 'y'" + " OR TAGS = 'unused'".repeat(20);
+        watch(member("a", "t:TAGS = 'x'"));
+        watch(member("b", "t:" + longFilter));
+
+        assertThat(pulledTags("b", Filter.ofSql(longFilter))).isEqualTo("xy");
+        assertThat(pulledTags("a", Filter.ofSql("TAGS = 'x'"))).isEqualTo("xy");
+
+        watch(member("b", "t:TAGS = 'x'"));
+        assertThat(pulledTags("a", Filter.ofSql("TAGS = 'x'"))).isEqualTo("x");
+    }
+
+    @Test
+    void filtersOfBroadcastAndPullConsumersAreNotCombined() {
+        watch(member("a", "t:TAGS = 'x'"));
+        watch(member("b", "t:TAGS = 'y'").setMode(ConsumerMode.newBuilder().setBroadcasting(true)));
+        watch(member("c", "t:TAGS = 'z'").setMode(ConsumerMode.newBuilder().setPulling(true)));
+
+        assertThat(pulledTags("a", Filter.ofSql("TAGS = 'x'"))).isEqualTo("x");
+        assertThat(pulledTags("b", Filter.ofSql("TAGS = 'y'"))).isEqualTo("y");
+        assertThat(pulledTags("c", Filter.ofSql("TAGS = 'z'"))).isEqualTo("z");
     }
 
     @ParameterizedTest

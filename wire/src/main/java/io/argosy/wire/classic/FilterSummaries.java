@@ -40,6 +40,11 @@ public final class FilterSummaries {
         return summary.build();
     }
 
+    /** Returns whether the text of the summary is only the beginning of the filter. */
+    public static boolean isShortened(FilterSummary summary) {
+        return summary.getText().length() > TEXT_CHARS_MAX;
+    }
+
     private static FilterSummary.Builder summary(String text, boolean sql) {
         return FilterSummary.newBuilder()
                 .setText(text.length() <= TEXT_CHARS_MAX ? text : text.substring(0, TEXT_CHARS_MAX) + "...")
