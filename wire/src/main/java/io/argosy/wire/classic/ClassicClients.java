@@ -258,6 +258,20 @@ public final class ClassicClients implements SecondProtocol {
         return parts.namespaces.get();
     }
 
+    InstantSource clock() {
+        return parts.clock;
+    }
+
+    /** Returns the number of queues that a topic has in this broker group; 0 if it does not exist here. */
+    int queueCount(String fullTopic) {
+        List<String> own =
+                parts.routes.ownGroups().stream().map(RouteSource.Group::name).toList();
+        return parts.routes.places(fullTopic).stream()
+                .filter(place -> own.contains(place.group().name()))
+                .mapToInt(RouteSource.Place::queueCount)
+                .sum();
+    }
+
     OffsetIds offsetIds() {
         return offsetIds;
     }

@@ -18,7 +18,6 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelOutboundHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
 import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
-import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
@@ -129,12 +128,11 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
         return connection;
     }
 
-    /** Where the client has reached this server, as messages name a host; 0 if that is no address of IPv4. */
-    long host() {
+    /** Returns the address at which the client has reached this server. */
+    HostAddress host() {
         return context().channel().localAddress() instanceof InetSocketAddress local
-                        && local.getAddress() instanceof Inet4Address address
-                ? (long) ByteBuffer.wrap(address.getAddress()).getInt() << Integer.SIZE | local.getPort()
-                : 0;
+                ? HostAddress.of(local.getAddress(), local.getPort())
+                : HostAddress.NONE;
     }
 
     Guests guests() {

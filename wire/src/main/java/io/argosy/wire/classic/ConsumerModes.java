@@ -28,6 +28,12 @@ final class ConsumerModes {
                 .build();
     }
 
+    /** Returns whether the consumer starts at the maximum offset of a queue in which it has no offset. */
+    static boolean startsAtEnd(ConsumerMode mode) {
+        // Clients treat the three deprecated positions like CONSUME_FROM_LAST_OFFSET.
+        return START_POSITIONS.subList(0, 4).contains(mode.getStartPosition());
+    }
+
     /** Returns an empty string for a missing or unknown value. */
     private static String constant(Json consumer, String field, List<String> names) {
         String value = consumer.text(field).orElse("");

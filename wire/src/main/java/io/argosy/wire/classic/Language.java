@@ -14,6 +14,8 @@ final class Language {
     /** The ordinal of 4.9.0; since 3.x each version takes two numbers, and a minor one has ten patches. */
     private static final int OF_490 = 393;
 
+    private static final int OF_460 = OF_490 - 60;
+
     private Language() {}
 
     static int number(String name) {
@@ -29,6 +31,14 @@ final class Language {
     static boolean failsWithoutField(int number) {
         String name = name(number);
         return name.equals("JAVA") || name.equals("GO");
+    }
+
+    /**
+     * Returns whether the client can use an IPv6 store host. The C++ client and Java clients before 4.6.0 cannot decode
+     * one, and the Go client cannot connect to one.
+     */
+    static boolean supportsIpv6Hosts(int number, int version) {
+        return name(number).equals("JAVA") && version >= OF_460;
     }
 
     /** Returns whether this is the C++ client, which the Python binding also uses. */

@@ -1,5 +1,6 @@
 package io.argosy.wire.classic;
 
+import com.google.protobuf.ByteString;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.proto.v2.SystemProperties;
@@ -8,11 +9,12 @@ import io.argosy.wire.name.Namespaces;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
- * Offset message IDs: the {@link StoreHost} and a position, 16 hex digits each. Clients treat the position as an offset
- * in the commit log, and return it to identify a message (docs/adr/0029). It has one of three layouts:
+ * Offset message IDs: the {@link StoreHost} (16 hex digits, or 40 with IPv6) and a position (16). Clients treat the
+ * position as an offset in the commit log, and return it to identify a message (docs/adr/0029). It has one of three layouts:
  *
  * <pre>
  * bit 62   bits 46 to 61     bits 0 to 45
@@ -26,8 +28,8 @@ import java.util.regex.Pattern;
  */
 final class OffsetIds {
 
-    private static final Pattern TEXT = Pattern.compile("\\p{XDigit}{32}");
-    private static final int HOST_DIGITS = 16;
+    private static final Pattern TEXT = Pattern.compile("\\p{XDigit}{32}|\\p{XDigit}{56}");
+    private static final int POSITION_DIGITS = 16;
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
     private static final int OFFSET_BITS = 36;
@@ -38,19 +40,21 @@ final class OffsetIds {
     private static final long PENDING = 0x1fL << TICKET_BITS;
 
     /** The two halves of an ID. */
-    record Id(long host, long position) {
+    record Id(HostAddress host, long position) {
 
         /** Empty unless the text has the form of an offset ID. IDs that producers generate may have it, too. */
         static Optional<Id> parse(String text) {
-            return TEXT.matcher(text).matches()
-                    ? Optional.of(new Id(
-                            HexFormat.fromHexDigitsToLong(text, 0, HOST_DIGITS),
-                            HexFormat.fromHexDigitsToLong(text, HOST_DIGITS, text.length())))
-                    : Optional.empty();
+            if (!TEXT.matcher(text).matches()) {
+                return Optional.empty();
+            }
+            int hostDigits = text.length() - POSITION_DIGITS;
+            return Optional.of(new Id(
+                    new HostAddress(ByteString.copyFrom(HEX.parseHex(text, 0, hostDigits))),
+                    HexFormat.fromHexDigitsToLong(text, hostDigits, text.length())));
         }
 
         String text() {
-            return HEX.toHexDigits(host) + HEX.toHexDigits(position);
+            return HEX.formatHex(host.bytes().toByteArray()) + HEX.toHexDigits(position);
         }
     }
 
@@ -71,37 +75,51 @@ final class OffsetIds {
 
     // ---- creating ----
 
-    /** The advertised address; if that is not resolved, the address at which the client has reached this replica. */
-    long host(ClassicConnection connection) {
-        return storeHost.advertised().orElseGet(connection::host);
+    private HostAddress host(Request request) {
+        return host(request.connection, Language.supportsIpv6Hosts(request.frame.language(), request.frame.version()));
+    }
+
+    /** The advertised address if the client can use it; else the address at which the client has reached this replica. */
+    private HostAddress host(ClassicConnection connection, boolean supportsIpv6) {
+        Predicate<HostAddress> usable = address -> supportsIpv6 || !address.isIpv6();
+        return storeHost
+                .advertised()
+                .filter(usable)
+                .or(() -> Optional.of(connection.host()).filter(usable))
+                .orElse(HostAddress.NONE);
     }
 
     /** The ID of a stored message. */
     Id of(Request request, String topic, Message message) {
         SystemProperties system = message.getSystemProperties();
         Place place = new Place(StoredForm.isRetry(topic), system.getQueueId(), system.getQueueOffset());
-        return new Id(host(request.connection), issuedPosition(topics.numberOf(request.full(topic)), place));
+        return new Id(host(request), issuedPosition(topics.numberOf(request.full(topic)), place));
     }
 
     /**
      * The ID of a message that was just sent, unless it is a half message. The leader reports the topic number, because
      * this replica may not yet know a topic that the message has created.
      */
-    Id ofSent(ClassicConnection connection, String topic, int queueId, SendResultEntry entry) {
+    Id ofSent(Request request, String topic, int queueId, SendResultEntry entry) {
         if (!entry.getRecallHandle().isEmpty()) {
-            return ofPending(connection, RecallHandles.ticket(entry.getRecallHandle()));
+            return ofPending(request, RecallHandles.ticket(entry.getRecallHandle()));
         }
         List<Long> told =
                 entry.getUnknownFields().getField(StoredForm.OWN_FIELD).getVarintList();
         int topicNumber = told.size() < 2 ? TopicNumbers.UNKNOWN : told.get(1).intValue();
         return new Id(
-                host(connection),
+                host(request),
                 issuedPosition(topicNumber, new Place(StoredForm.isRetry(topic), queueId, entry.getOffset())));
     }
 
     /** The ID of a delayed or half message. It finds no message. */
-    Id ofPending(ClassicConnection connection, long ticket) {
-        return new Id(host(connection), issuedPosition(ticket));
+    Id ofPending(Request request, long ticket) {
+        return new Id(host(request), issuedPosition(ticket));
+    }
+
+    /** The ID of a half message in a transaction status check, in a form that every client can decode. */
+    Id ofChecked(ClassicConnection producer, long ticket) {
+        return new Id(host(producer, false), issuedPosition(ticket));
     }
 
     /** During a rolling upgrade, a client may return the position to a replica that knows only the third layout. */
@@ -172,9 +190,9 @@ final class OffsetIds {
     /** The same for an ID. Only its host distinguishes one without a topic from an ID that a producer generated. */
     Optional<Location> locate(Request request, Id id, String named) {
         boolean isOurs = isComplete(id.position)
-                || id.host == StoreHost.NONE
-                || id.host == request.connection.host()
-                || id.host == host(request.connection);
+                || id.host.equals(HostAddress.NONE)
+                || id.host.equals(request.connection.host())
+                || id.host.equals(host(request));
         return isOurs ? locate(request, id.position, named) : Optional.empty();
     }
 }

@@ -97,6 +97,7 @@ final class Pulling {
         long waitMillis = (flag & MAY_WAIT) == 0
                 ? 0
                 : Math.max(0, Math.min(WAIT_MILLIS_MAX, request.numberOr("suspendTimeoutMillis", 0)));
+        request.connection.sessions().pulled(request, group, topic, queueId);
         if ((flag & COMMITS) != 0 && request.numberOr("commitOffset", -1) > 0) {
             Request commit = request.apart(why -> log.debug("an offset was not stored group={} reason={}", group, why));
             update(commit, group, topic, queueId, request.number("commitOffset"), () -> {});
@@ -403,8 +404,11 @@ final class Pulling {
         place(request, QueryOffsetPolicy.TIMESTAMP, request.number("timestamp"));
     }
 
+    /** Responds with the maximum offset of a queue, except for {@link AddedQueues}. */
     void newest(Request request) {
-        place(request, QueryOffsetPolicy.END, 0);
+        boolean added =
+                request.connection.sessions().isAddedQueue(request.text("topic"), (int) request.number("queueId"));
+        place(request, added ? QueryOffsetPolicy.BEGINNING : QueryOffsetPolicy.END, 0);
     }
 
     void oldest(Request request) {

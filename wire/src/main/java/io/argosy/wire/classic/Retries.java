@@ -228,7 +228,7 @@ final class Retries {
         String offsetId = request.connection
                 .clients()
                 .offsetIds()
-                .ofPending(request.connection, 0)
+                .ofPending(request, 0)
                 .text();
         BuryCopyRequest bury = BuryCopyRequest.newBuilder()
                 .setGroup(Request.resource(group))

@@ -225,14 +225,14 @@ final class Sending {
         fields.put(
                 "msgId",
                 response.getEntriesList().stream()
-                        .map(entry -> ids.ofSent(request.connection, topic, queueId, entry)
+                        .map(entry -> ids.ofSent(request, topic, queueId, entry)
                                 .text())
                         .collect(Collectors.joining(",")));
         fields.put("queueId", Integer.toString(queueId));
         fields.put("queueOffset", Long.toString(first.getOffset()));
         tickets.half(first.getTransactionId()).ifPresent(half -> {
             // Both come back when the transaction ends.
-            fields.put("msgId", ids.ofPending(request.connection, half.ticket()).text());
+            fields.put("msgId", ids.ofPending(request, half.ticket()).text());
             fields.put("queueOffset", Long.toString(half.topicId()));
         });
         fields.put("transactionId", first.getMessageId());

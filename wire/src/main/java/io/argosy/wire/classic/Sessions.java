@@ -40,6 +40,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -98,6 +99,23 @@ final class Sessions {
     synchronized boolean isBroadcast(String group) {
         Session session = sessions.get(clientId(group));
         return session != null && session.mode.getBroadcasting();
+    }
+
+    /** Returns whether a broadcast consumer of this client has yet to start in a queue that was added while it ran. */
+    synchronized boolean isAddedQueue(String topic, int queueId) {
+        return sessions.values().stream().anyMatch(session -> session.addedQueues.contains(topic, queueId));
+    }
+
+    /** Records that the group's consumer has chosen its offset in a queue. */
+    synchronized void pulled(Request request, String group, String topic, int queueId) {
+        Session session = sessions.get(clientId(group));
+        if (session != null) {
+            session.addedQueues.pulled(topic, queueId, queueCounts(request));
+        }
+    }
+
+    private ToIntFunction<String> queueCounts(Request request) {
+        return topic -> connection.clients().queueCount(request.full(topic));
     }
 
     /** The official client that it is when it works for the group. */
@@ -178,6 +196,12 @@ final class Sessions {
             }
             Json consumer = consumers.getOrDefault(group, Json.EMPTY);
             session.mode = ConsumerModes.parse(consumer);
+            session.addedQueues.heartbeat(
+                    session.mode,
+                    says.getSubscription().getSubscriptionsList().stream()
+                            .map(entry -> entry.getTopic().getName())
+                            .collect(Collectors.toSet()),
+                    queueCounts(request));
             session.say(request, says, heard);
             // Only now, so that no pull finds the new version together with the old filter.
             session.versions = new SubscriptionVersions(consumer.objects("subscriptionDataSet"));
@@ -381,6 +405,7 @@ final class Sessions {
         private final String member;
         private final String group;
         private final String place = UUID.randomUUID().toString();
+        private final AddedQueues addedQueues = new AddedQueues(connection.clients().clock());
         private volatile Retries.GroupRules rules = new Retries.GroupRules(Optional.empty(), List.of());
         private volatile Optional<Settings> said = Optional.empty();
         private volatile ConsumerMode mode = ConsumerMode.getDefaultInstance();

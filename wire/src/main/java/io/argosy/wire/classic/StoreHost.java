@@ -2,23 +2,20 @@ package io.argosy.wire.classic;
 
 import io.argosy.wire.route.RouteSource;
 import io.argosy.wire.route.RouteSource.Replica;
+import io.grpc.netty.shaded.io.netty.util.NetUtil;
 import java.net.Inet4Address;
 import java.net.InetAddress;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.OptionalLong;
+import java.util.Optional;
 
 /**
- * The store host that messages name: an IPv4 address (4 bytes) and a port (4). Clients connect to it to send a message
+ * The store host that messages name: an IP address and a port. Clients connect to it to send a message
  * back or to look one up, and tools compare it with the master address of the route. It is therefore the advertised
  * address of the replica that routes name as master. Any thread.
  */
 final class StoreHost {
-
-    /** For a replica that clients reach only over IPv6. Offset IDs of earlier versions have it, too. */
-    static final long NONE = 0;
 
     static final long REFRESH_MILLIS = Duration.ofSeconds(30).toMillis();
 
@@ -28,7 +25,7 @@ final class StoreHost {
 
     // Guarded by this: network threads read the cache for each response, and cannot wait for another thread.
     private String host = "";
-    private OptionalLong address = OptionalLong.empty();
+    private Optional<InetAddress> address = Optional.empty();
     private long refreshAtMillis;
 
     StoreHost(RouteSource routes, HostResolver resolver, InstantSource clock) {
@@ -37,24 +34,22 @@ final class StoreHost {
         this.clock = clock;
     }
 
-    /** Empty while the master's host name is not resolved to an IPv4 address. */
-    OptionalLong advertised() {
+    /** Empty while the master's host name is not resolved. An IPv4 address takes precedence. */
+    Optional<HostAddress> advertised() {
         List<RouteSource.Group> own = routes.ownGroups();
         if (own.isEmpty() || own.get(0).replicas().isEmpty()) {
-            return OptionalLong.empty();
+            return Optional.empty();
         }
         Replica master = Routes.first(own.get(0));
-        OptionalLong known = addressOf(master.clientHost());
-        return known.isPresent() ? OptionalLong.of(known.getAsLong() | master.clientPort()) : known;
+        return addressOf(master.clientHost()).map(known -> HostAddress.of(known, master.clientPort()));
     }
 
-    private synchronized OptionalLong addressOf(String name) {
+    private synchronized Optional<InetAddress> addressOf(String name) {
         long nowMillis = clock.millis();
         if (!name.equals(host)) {
             host = name;
-            long literal = StoredForm.host(name + ":0");
-            address = literal == NONE ? OptionalLong.empty() : OptionalLong.of(literal);
-            refreshAtMillis = literal == NONE ? nowMillis : Long.MAX_VALUE;
+            address = Optional.ofNullable(NetUtil.createInetAddressFromIpAddressString(name));
+            refreshAtMillis = address.isEmpty() ? nowMillis : Long.MAX_VALUE;
         }
         if (nowMillis >= refreshAtMillis) {
             refreshAtMillis = nowMillis + REFRESH_MILLIS;
@@ -65,12 +60,11 @@ final class StoreHost {
 
     /** A failed lookup keeps the last address. */
     private synchronized void resolved(String name, List<InetAddress> addresses) {
-        if (name.equals(host)) {
-            addresses.stream()
+        if (name.equals(host) && !addresses.isEmpty()) {
+            address = addresses.stream()
                     .filter(Inet4Address.class::isInstance)
                     .findFirst()
-                    .ifPresent(first -> address = OptionalLong.of(
-                            (long) ByteBuffer.wrap(first.getAddress()).getInt() << Integer.SIZE));
+                    .or(() -> Optional.of(addresses.get(0)));
         }
     }
 }

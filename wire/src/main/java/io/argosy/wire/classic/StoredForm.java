@@ -34,8 +34,8 @@ import java.util.zip.CRC32;
  * field there is a {@link ClassicPart}.
  *
  * <p>As classic consumers read a message: total size, magic, CRC of the body, queue id, flag (4 each), queue offset,
- * physical offset (8 each), system flag (4), born time (8), born host (8), store time (8), store host (8), reconsume
- * times (4), prepared offset (8), body (4 + n), topic (1 + n), properties (2 + n).
+ * physical offset (8 each), system flag (4), born time (8), born host (8), store time (8), store host (8, or 20 with
+ * IPv6), reconsume times (4), prepared offset (8), body (4 + n), topic (1 + n), properties (2 + n).
  */
 final class StoredForm {
 
@@ -45,8 +45,11 @@ final class StoredForm {
     /** A half message, of system flags. */
     static final int HALF = 4;
 
+    /** The system flag of a message whose store host is an IPv6 address. */
+    private static final int STORE_HOST_IPV6 = 1 << 5;
+
     private static final int MAGIC = 0xDAA320A7;
-    private static final int FIXED_BYTES = 91;
+    private static final int FIXED_BYTES = 83;
     private static final int PROPERTIES_BYTES_MAX = Short.MAX_VALUE;
 
     /** What clients read as levels, in seconds. */
@@ -283,7 +286,7 @@ final class StoredForm {
             int systemFlag,
             int flag,
             int reconsumed,
-            long host,
+            HostAddress host,
             long place) {
         SystemProperties system = message.getSystemProperties();
         ByteString body = message.getBody();
@@ -296,17 +299,18 @@ final class StoredForm {
             text = Properties.text(few).getBytes(UTF_8);
             text = text.length > PROPERTIES_BYTES_MAX ? Arrays.copyOf(text, 0) : text;
         }
-        int total = FIXED_BYTES + body.size() + name.length + text.length;
+        int total = FIXED_BYTES + host.bytes().size() + body.size() + name.length + text.length;
         ByteBuffer out = ByteBuffer.allocate(total);
         CRC32 crc = new CRC32();
         body.asReadOnlyByteBufferList().forEach(crc::update);
         out.putInt(total).putInt(MAGIC).putInt((int) crc.getValue() & Integer.MAX_VALUE);
         out.putInt(system.getQueueId()).putInt(flag);
         out.putLong(system.getQueueOffset()).putLong(place);
-        out.putInt(systemFlag);
+        out.putInt(host.isIpv6() ? systemFlag | STORE_HOST_IPV6 : systemFlag);
         out.putLong(millis(system.getBornTimestamp()));
         out.putLong(host(system.getBornHost()));
-        out.putLong(millis(system.getStoreTimestamp())).putLong(host);
+        out.putLong(millis(system.getStoreTimestamp()));
+        host.bytes().copyTo(out);
         out.putInt(reconsumed).putLong(0);
         out.putInt(body.size());
         body.copyTo(out);
@@ -316,7 +320,7 @@ final class StoredForm {
     }
 
     /** An IPv4 address (4 bytes) and a port (4); 0 for any other text, because no name is resolved. */
-    static long host(String host) {
+    private static long host(String host) {
         Matcher address = ADDRESS.matcher(host);
         if (!address.matches()) {
             return 0;

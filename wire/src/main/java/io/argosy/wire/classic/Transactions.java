@@ -111,7 +111,7 @@ final class Transactions {
         ClassicPart own = StoredForm.partOf(message);
         tickets.half(question.getTransactionId()).ifPresent(half -> {
             String id = message.getSystemProperties().getMessageId();
-            OffsetIds.Id offsetId = producer.clients().offsetIds().ofPending(producer, half.ticket());
+            OffsetIds.Id offsetId = producer.clients().offsetIds().ofChecked(producer, half.ticket());
             Map<String, String> properties = StoredForm.properties(message, own, Routes.CLUSTER);
             properties.put(Properties.HALF, "true");
             Map<String, String> fields = new HashMap<>();

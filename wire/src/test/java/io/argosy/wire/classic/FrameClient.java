@@ -51,7 +51,7 @@ public final class FrameClient implements AutoCloseable {
             String topic, String body, Map<String, String> properties, int reconsumeTimes, long host, long position) {
 
         public String offsetId() {
-            return new OffsetIds.Id(host, position).text();
+            return new OffsetIds.Id(HostAddress.ofIpv4(host), position).text();
         }
 
         public String id() {

@@ -44,7 +44,7 @@ class OffsetIdsTest {
 
     @Test
     void aLiteralAddressOfTheLeaderNeedsNoLookup() {
-        assertThat(storeHost.advertised()).hasValue(0x0A00C801_00000000L | 8081);
+        assertThat(storeHost.advertised()).hasValue(HostAddress.ofIpv4(0x0A00C801_00000000L | 8081));
         assertThat(lookups).isEmpty();
     }
 
@@ -53,18 +53,18 @@ class OffsetIdsTest {
         leader = 2;
         assertThat(storeHost.advertised()).isEmpty();
         lookups.get(0).complete(List.of(InetAddress.getByAddress(new byte[16]), address(2)));
-        assertThat(storeHost.advertised()).hasValue(0x0A000002_00000000L | 8082);
+        assertThat(storeHost.advertised()).hasValue(HostAddress.ofIpv4(0x0A000002_00000000L | 8082));
         assertThat(lookups).hasSize(1);
 
         nowMillis += StoreHost.REFRESH_MILLIS;
         storeHost.advertised();
         lookups.get(1).complete(List.of());
-        assertThat(storeHost.advertised()).as("after a failed lookup").hasValue(0x0A000002_00000000L | 8082);
+        assertThat(storeHost.advertised()).as("after a failed lookup").hasValue(HostAddress.ofIpv4(0x0A000002_00000000L | 8082));
 
         nowMillis += StoreHost.REFRESH_MILLIS;
         storeHost.advertised();
         lookups.get(2).complete(List.of(address(3)));
-        assertThat(storeHost.advertised()).hasValue(0x0A000003_00000000L | 8082);
+        assertThat(storeHost.advertised()).hasValue(HostAddress.ofIpv4(0x0A000003_00000000L | 8082));
     }
 
     @Test
@@ -76,7 +76,29 @@ class OffsetIdsTest {
 
         lookups.get(0).complete(List.of(address(2)));
 
-        assertThat(storeHost.advertised()).hasValue(0x0A00C801_00000000L | 8081);
+        assertThat(storeHost.advertised()).hasValue(HostAddress.ofIpv4(0x0A00C801_00000000L | 8081));
+    }
+
+    @Test
+    void aHostNameWithOnlyAnIpv6AddressGivesALongerId() throws UnknownHostException {
+        leader = 2;
+        storeHost.advertised();
+        lookups.get(0).complete(List.of(InetAddress.getByName("fd00::7")));
+
+        OffsetIds.Id id = new OffsetIds.Id(storeHost.advertised().orElseThrow(), 5);
+
+        assertThat(id.text()).isEqualTo("FD000000000000000000000000000007" + "00001F92" + "0000000000000005");
+        assertThat(OffsetIds.Id.parse(id.text())).hasValue(id);
+    }
+
+    @Test
+    void onlyJavaClientsSince460GetAnIpv6Host() {
+        int java = Language.number("JAVA");
+
+        assertThat(Language.supportsIpv6Hosts(java, Language.ordinal("4.6.0"))).isTrue();
+        assertThat(Language.supportsIpv6Hosts(java, Language.ordinal("4.5.2"))).isFalse();
+        assertThat(Language.supportsIpv6Hosts(Language.number("CPP"), Language.ordinal("4.9.8")))
+                .isFalse();
     }
 
     private static InetAddress address(int last) throws UnknownHostException {

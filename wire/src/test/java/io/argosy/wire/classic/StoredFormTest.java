@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -57,10 +58,23 @@ class StoredFormTest {
     }
 
     @Test
+    void anIpv6StoreHostIsFlaggedAndMovesTheFollowingFields() throws IOException {
+        HostAddress host = HostAddress.of(InetAddress.getByName("::1"), 8081);
+
+        ByteBuffer in = StoredForm.read(store(), "t", Map.of(), 0, 42, 2, host, 99).asReadOnlyByteBuffer();
+
+        assertThat(in.getInt(0)).as("total size").isEqualTo(in.capacity());
+        assertThat(in.getInt(36)).as("system flag").isEqualTo(32);
+        assertThat(in.getLong(72)).as("lower half of the address").isEqualTo(1);
+        assertThat(in.getInt(80)).as("port").isEqualTo(8081);
+        assertThat(in.getInt(84)).as("reconsume times").isEqualTo(2);
+    }
+
+    @Test
     void aConsumerReadsEachByteWhereItExpectsIt() throws IOException {
         Message message = store("TAGS", "a");
 
-        ByteBuffer in = StoredForm.read(message, "t", Map.of("TAGS", "a"), 0, 42, 2, StoreHost.NONE, 99)
+        ByteBuffer in = StoredForm.read(message, "t", Map.of("TAGS", "a"), 0, 42, 2, HostAddress.NONE, 99)
                 .asReadOnlyByteBuffer();
 
         assertThat(in.getInt()).isEqualTo(in.capacity());

@@ -50,7 +50,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class ToolsTest {
 
-    private static final String OFFSET_ID = new OffsetIds.Id(StoreHost.NONE, 7).text();
+    private static final String OFFSET_ID = new OffsetIds.Id(HostAddress.NONE, 7).text();
 
     private final Admin admin = new Admin();
     private TestDoor door;
