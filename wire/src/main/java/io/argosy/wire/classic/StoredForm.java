@@ -132,6 +132,13 @@ final class StoredForm {
                     "the property " + Properties.CANCELS
                             + " is not supported; cancel a delayed message with 'argosy timer recall'");
         }
+        if ((sent.systemFlag & HALF) != 0 && delivery.filter(millis -> millis > nowMillis).isPresent()) {
+            // RocketMQ 5.3.3 accepts such a message, and never delivers it.
+            throw new Result.Refused(
+                    Result.ILLEGAL,
+                    "a transactional message cannot have a timer or a delay level; remove it, or send the delayed"
+                            + " message from a consumer of the transactional message");
+        }
         String group = ordered ? properties.getOrDefault(Properties.ORDER_KEY, "") : "";
         if (ordered && group.isEmpty()) {
             throw new Result.Refused(

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -55,6 +56,21 @@ class StoredFormTest {
                 .containsEntry("PGROUP", "p")
                 .containsEntry("odd", "a\tb")
                 .containsEntry("CLUSTER", "argosy");
+    }
+
+    @Test
+    void aHalfMessageThatIsNotDueAtOnceIsRejected() {
+        for (String timer : List.of("DELAY", "TIMER_DELAY_SEC", "TIMER_DELAY_MS", "TIMER_DELIVER_MS")) {
+            ByteString body = ByteString.copyFromUtf8("hello");
+            StoredForm.Sent delayed = sent(StoredForm.HALF, body, timer, Long.toString(NOW + 1));
+            StoredForm.Sent due = sent(StoredForm.HALF, body, timer, "0");
+
+            assertThatThrownBy(() -> StoredForm.store(delayed, false, NOW))
+                    .as(timer)
+                    .hasMessageContaining("a transactional message cannot have a timer");
+            assertThat(StoredForm.store(due, false, NOW).getSystemProperties().getMessageType())
+                    .isEqualTo(MessageType.TRANSACTION);
+        }
     }
 
     @Test
