@@ -2,6 +2,7 @@ import java.util.List;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
 import org.apache.rocketmq.client.consumer.listener.MessageListener;
 import org.apache.rocketmq.client.consumer.store.ReadOffsetType;
+import org.apache.rocketmq.client.impl.factory.MQClientInstance;
 
 /** Push consumers in broadcasting mode, which keep their offsets in local files. */
 final class BroadcastScenarios {
@@ -58,6 +59,36 @@ final class BroadcastScenarios {
         Inbox inbox = new Inbox();
         member(c, inbox.accepting(), "*", "instanceName", c.topic);
         c.observe("after the restart", inbox.until("c"));
+    }
+
+    /** The consumer learns of the added queue only after the queue has received a message. */
+    @Scenario
+    static void queueAddedWhileRunning(Context c) throws Exception {
+        c.createTopic(1);
+        c.send("before the start");
+        Inbox inbox = new Inbox();
+        DefaultMQPushConsumer consumer = member(
+                c,
+                inbox.accepting(),
+                "*",
+                "consumeFromWhere",
+                "CONSUME_FROM_LAST_OFFSET",
+                "pollNameServerInterval",
+                3_600_000);
+        c.awaitAssigned(consumer, 1);
+        // The client refreshes its routes once before its first periodic heartbeat.
+        int heartbeats = c.requests.responses(Requests.HEARTBEAT).size();
+        Wait.until("a heartbeat", () -> c.requests.responses(Requests.HEARTBEAT).size() > heartbeats);
+        c.createTopic(2);
+        Wait.until("the new queue", () -> c.producer().send(c.message("early"), c.queue(1)) != null);
+        Wait.until("the consumer's new route", () -> {
+            MQClientInstance client = consumer.getDefaultMQPushConsumerImpl().getmQClientFactory();
+            client.updateTopicRouteInfoFromNameServer(c.topic);
+            client.rebalanceImmediately();
+            return c.assigned(consumer).size() == 2;
+        });
+        c.producer().send(c.message("late"), c.queue(1));
+        c.observe("deliveries", inbox.until("late"));
     }
 
     /** With its filter in each pull, a member does not depend on the heartbeats of other members. */

@@ -2,6 +2,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
+import org.apache.rocketmq.client.consumer.MessageSelector;
 import org.apache.rocketmq.client.consumer.rebalance.AllocateMessageQueueAveragely;
 import org.apache.rocketmq.client.consumer.rebalance.AllocateMessageQueueAveragelyByCircle;
 import org.apache.rocketmq.client.consumer.store.ReadOffsetType;
@@ -74,6 +75,44 @@ final class GroupScenarios {
                 "all deliveries, or both members at the end of their queues",
                 () -> inbox.names().size() == 4 || (isAtOffset(c, first, 2) && isAtOffset(c, second, 2)));
         c.observe("all four messages are delivered", inbox.names().size() == 4);
+    }
+
+    /** The second member has the newer subscription. Each member reads one of two queues. */
+    @Scenario
+    static void overlappingTags(Context c) throws Exception {
+        overlapping(c, MessageSelector.byTag("red || blue"), MessageSelector.byTag("red"));
+    }
+
+    @Scenario
+    static void differentSqlFilters(Context c) throws Exception {
+        overlapping(c, MessageSelector.bySql("TAGS = 'blue'"), MessageSelector.bySql("TAGS = 'red'"));
+    }
+
+    private static void overlapping(Context c, MessageSelector older, MessageSelector newer) throws Exception {
+        c.createTopic(2);
+        Inbox inbox = new Inbox();
+        DefaultMQPushConsumer first = c.newPush(inbox.accepting());
+        first.subscribe(c.topic, older);
+        c.awaitAssigned(c.start(first), 2);
+        DefaultMQPushConsumer second = c.newPush(inbox.accepting());
+        second.subscribe(c.topic, newer);
+        c.start(second);
+        c.awaitAssigned(first, 1);
+        c.awaitAssigned(second, 1);
+        c.producer(); // Its start sends a heartbeat, too.
+        // The version of a subscription is a timestamp, which each rebalance renews.
+        Wait.untilAfter(System.currentTimeMillis());
+        Wait.until("a heartbeat with the newest version", () -> {
+            int heartbeats = c.requests.responses(Requests.HEARTBEAT).size();
+            second.subscribe(c.topic, newer);
+            return c.requests.responses(Requests.HEARTBEAT).size() > heartbeats;
+        });
+        for (int queueId = 0; queueId < 2; queueId++) {
+            for (String tag : List.of("green", "blue", "red")) {
+                c.producer().send(c.message(tag + queueId, "TAGS", tag), c.queue(queueId));
+            }
+        }
+        c.observe("delivered", inbox.sortedUntil("red0", "red1"));
     }
 
     private static boolean isAtOffset(Context c, DefaultMQPushConsumer consumer, long offset) {

@@ -196,8 +196,7 @@ final class OperatorScenarios {
         c.observe("deliveries if the group allows 1 retry and the client 2", inbox.names());
     }
 
-    /** For its first 35 seconds, an Argosy leader does not report filters, because clients may still be reconnecting. */
-    @Scenario(length = Scenario.Length.MEDIUM)
+    @Scenario
     static void consumerConnection(Context c) throws Exception {
         c.createTopic(1);
         c.send(c.message("a", "TAGS", "red"));

@@ -103,7 +103,7 @@ final class TransactionScenarios {
         c.attempt("level", () -> producer.sendMessageInTransaction(c.message("level", "DELAY", "18"), COMMIT));
         c.attempt(
                 "timer",
-                () -> producer.sendMessageInTransaction(c.message("timer", "TIMER_DELAY_SEC", "3600"), COMMIT));
+                () -> producer.sendMessageInTransaction(c.message("timer", "TIMER_DELAY_SEC", "2"), COMMIT));
         // Brokers can process commits in parallel, so the marker is delayed.
         producer.send(c.message("later", "TIMER_DELAY_SEC", "4"));
         c.observe("delivered", sortedUntil(c, "later"));
