@@ -53,7 +53,7 @@ public final class ConflictTroubles {
                         "Consumers share the queues of " + topic + " but use different filters: " + client + " uses "
                                 + detail + ", and " + otherClient + " uses " + otherDetail
                                 + ". Each consumer permanently skips the messages in its queues that only the other"
-                                + " filter matches.",
+                                + " filter matches. A push consumer with a SQL92 filter receives them instead.",
                         ALIGN,
                         figures));
             case "DISJOINT_SUBSCRIPTIONS" ->
