@@ -38,8 +38,10 @@ final class PeerFilters {
     /** @param client the key of the caller */
     Filter filterOfPull(GroupMembership membership, String client, String topic, Filter own) {
         String id = membership.idOf(client).orElse("");
-        boolean differ =
-                membership.setOf(id).filter(set -> set.subscriptions().size() > 1).isPresent();
+        boolean differ = membership
+                .setOf(id)
+                .filter(set -> set.subscriptions().size() > 1)
+                .isPresent();
         if (!differ) {
             return own;
         }
@@ -52,7 +54,8 @@ final class PeerFilters {
             return own;
         }
         // A SQL92 filter overlaps every subscription to the topic, so all of these members are in the caller's set.
-        List<Filter> others = pushFilters(membership, topic, member -> !member.id().equals(id))
+        List<Filter> others = pushFilters(
+                        membership, topic, member -> !member.id().equals(id))
                 .filter(other -> !other.equals(summary))
                 .distinct()
                 .limit(GroupMembership.SUBSCRIPTIONS_MAX)
@@ -65,8 +68,10 @@ final class PeerFilters {
             GroupMembership membership, String topic, Predicate<Member> selected) {
         return membership.members().stream()
                 .filter(selected)
-                .filter(member -> !member.mode().getBroadcasting() && !member.mode().getPulling())
-                .flatMap(member -> Stream.ofNullable(member.subscription().filters().get(topic)));
+                .filter(member ->
+                        !member.mode().getBroadcasting() && !member.mode().getPulling())
+                .flatMap(member ->
+                        Stream.ofNullable(member.subscription().filters().get(topic)));
     }
 
     private static FilterSummary summaryOf(Filter filter) {

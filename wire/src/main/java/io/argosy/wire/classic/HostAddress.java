@@ -16,8 +16,10 @@ record HostAddress(ByteString bytes) {
 
     static HostAddress of(InetAddress address, int port) {
         byte[] ip = address.getAddress();
-        return new HostAddress(ByteString.copyFrom(
-                ByteBuffer.allocate(ip.length + Integer.BYTES).put(ip).putInt(port).flip()));
+        return new HostAddress(ByteString.copyFrom(ByteBuffer.allocate(ip.length + Integer.BYTES)
+                .put(ip)
+                .putInt(port)
+                .flip()));
     }
 
     /** @param addressAndPort the address in the upper half */

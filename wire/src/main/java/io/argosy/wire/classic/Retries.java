@@ -225,11 +225,8 @@ final class Retries {
                 .findFirst()
                 .orElse(topic);
         // The client reads the response to a copy that it sent as that to a message.
-        String offsetId = request.connection
-                .clients()
-                .offsetIds()
-                .ofPending(request, 0)
-                .text();
+        String offsetId =
+                request.connection.clients().offsetIds().ofPending(request, 0).text();
         BuryCopyRequest bury = BuryCopyRequest.newBuilder()
                 .setGroup(Request.resource(group))
                 .setTopic(Request.resource(topic))

@@ -225,8 +225,7 @@ final class Sending {
         fields.put(
                 "msgId",
                 response.getEntriesList().stream()
-                        .map(entry -> ids.ofSent(request, topic, queueId, entry)
-                                .text())
+                        .map(entry -> ids.ofSent(request, topic, queueId, entry).text())
                         .collect(Collectors.joining(",")));
         fields.put("queueId", Integer.toString(queueId));
         fields.put("queueOffset", Long.toString(first.getOffset()));

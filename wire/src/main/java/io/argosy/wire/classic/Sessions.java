@@ -405,7 +405,8 @@ final class Sessions {
         private final String member;
         private final String group;
         private final String place = UUID.randomUUID().toString();
-        private final AddedQueues addedQueues = new AddedQueues(connection.clients().clock());
+        private final AddedQueues addedQueues =
+                new AddedQueues(connection.clients().clock());
         private volatile Retries.GroupRules rules = new Retries.GroupRules(Optional.empty(), List.of());
         private volatile Optional<Settings> said = Optional.empty();
         private volatile ConsumerMode mode = ConsumerMode.getDefaultInstance();

@@ -132,7 +132,8 @@ final class StoredForm {
                     "the property " + Properties.CANCELS
                             + " is not supported; cancel a delayed message with 'argosy timer recall'");
         }
-        if ((sent.systemFlag & HALF) != 0 && delivery.filter(millis -> millis > nowMillis).isPresent()) {
+        if ((sent.systemFlag & HALF) != 0
+                && delivery.filter(millis -> millis > nowMillis).isPresent()) {
             // RocketMQ 5.3.3 accepts such a message, and never delivers it.
             throw new Result.Refused(
                     Result.ILLEGAL,

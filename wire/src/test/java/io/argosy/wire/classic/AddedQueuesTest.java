@@ -25,7 +25,10 @@ class AddedQueuesTest {
     }
 
     private List<Integer> addedAmongFour() {
-        return IntStream.range(0, 4).filter(id -> queues.contains("t", id)).boxed().toList();
+        return IntStream.range(0, 4)
+                .filter(id -> queues.contains("t", id))
+                .boxed()
+                .toList();
     }
 
     @Test

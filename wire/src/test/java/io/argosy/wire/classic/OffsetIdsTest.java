@@ -59,7 +59,9 @@ class OffsetIdsTest {
         nowMillis += StoreHost.REFRESH_MILLIS;
         storeHost.advertised();
         lookups.get(1).complete(List.of());
-        assertThat(storeHost.advertised()).as("after a failed lookup").hasValue(HostAddress.ofIpv4(0x0A000002_00000000L | 8082));
+        assertThat(storeHost.advertised())
+                .as("after a failed lookup")
+                .hasValue(HostAddress.ofIpv4(0x0A000002_00000000L | 8082));
 
         nowMillis += StoreHost.REFRESH_MILLIS;
         storeHost.advertised();

@@ -77,7 +77,8 @@ class StoredFormTest {
     void anIpv6StoreHostIsFlaggedAndMovesTheFollowingFields() throws IOException {
         HostAddress host = HostAddress.of(InetAddress.getByName("::1"), 8081);
 
-        ByteBuffer in = StoredForm.read(store(), "t", Map.of(), 0, 42, 2, host, 99).asReadOnlyByteBuffer();
+        ByteBuffer in =
+                StoredForm.read(store(), "t", Map.of(), 0, 42, 2, host, 99).asReadOnlyByteBuffer();
 
         assertThat(in.getInt(0)).as("total size").isEqualTo(in.capacity());
         assertThat(in.getInt(36)).as("system flag").isEqualTo(32);
