@@ -75,7 +75,7 @@ class StoredFormTest {
 
     @Test
     void anIpv6StoreHostIsFlaggedAndMovesTheFollowingFields() throws IOException {
-        HostAddress host = HostAddress.of(InetAddress.getByName("::1"), 8081);
+        HostAddress host = HostAddress.of(InetAddress.getAllByName("::1")[0], 8081);
 
         ByteBuffer in =
                 StoredForm.read(store(), "t", Map.of(), 0, 42, 2, host, 99).asReadOnlyByteBuffer();
