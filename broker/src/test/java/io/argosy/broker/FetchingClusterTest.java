@@ -153,6 +153,49 @@ final class FetchingClusterTest {
     }
 
     @Test
+    void batchesThatShareEntriesAreReadInOrderFromDiskAndMemory() throws Exception {
+        int queues = 100;
+        int count = 6 * queues;
+        await().atMost(SOON).until(() -> cluster.broker(cluster.awaitLeader()).hasAllFeatures());
+        CreateTopicRequest wide = CreateTopicRequest.newBuilder()
+                .setName("wide")
+                .setQueueCount(queues)
+                .build();
+        await().atMost(SOON)
+                .until(() -> leader().createTopic(wide).getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS);
+        await().atMost(SOON).ignoreExceptions().until(() -> client.queues("wide").size() == queues);
+        long before = cluster.broker(cluster.awaitLeader()).node().status().lastIndex();
+        try (Producer producer = client.producer().linger(Duration.ofMinutes(1)).build()) {
+            for (int i = 0; i < count; i++) {
+                producer.sendOneWay(Message.builder("wide", (i + " " + "x".repeat(1000)).getBytes(UTF_8))
+                        .queueIndex(i % queues)
+                        .build());
+                if (i % (2 * queues) == 2 * queues - 1) {
+                    producer.flush();
+                }
+            }
+        }
+        assertThat(cluster.broker(cluster.awaitLeader()).node().status().lastIndex() - before)
+                .as("log entries")
+                .isLessThan(queues);
+
+        Map<Integer, Long> next = new HashMap<>();
+        try (PullConsumer consumer = client.pullConsumer("reader").build()) {
+            // Offset 1 is inside a batch.
+            client.queues("wide").forEach(queue -> consumer.assign(queue, 1));
+            for (int read = 0; read < count - queues; ) {
+                for (ReceivedMessage message : consumer.poll(SOON)) {
+                    int queueId = message.queue().queueId();
+                    assertThat(message.queueOffset()).isEqualTo(next.merge(queueId, 1L, Long::sum));
+                    assertThat(new String(message.body(), UTF_8))
+                            .startsWith(message.queueOffset() * queues + queueId + " ");
+                    read++;
+                }
+            }
+        }
+    }
+
+    @Test
     void messageGroupsInBatchesAreReadOnceAndInOrderAlsoIfTheyMovedUnderTheirProducer() throws Exception {
         await().atMost(SOON)
                 .until(() -> leader().describeReplica(DescribeReplicaRequest.getDefaultInstance())

@@ -55,7 +55,9 @@ public interface Command {
         /** All messages of a {@link #HOLD_COMPACT} come into their queue. */
         RELEASE_COMPACT(24),
         /** A compact batch whose messages come into their queue later. */
-        HOLD_COMPACT(25);
+        HOLD_COMPACT(25),
+        /** Small compact batches for several queues of one topic. */
+        PUBLISH_MULTI(26);
 
         private final byte code;
 

@@ -176,6 +176,13 @@
  * messages             18             the compact batch of a HOLD_COMPACT
  * </pre>
  *
+ * PUBLISH_MULTI ({@link io.argosy.broker.command.PublishMulti}), from feature level 14 on:
+ *
+ * <pre>
+ * count                10          2
+ * batches              12             each: messages (2), length (4), a compact batch of version 1
+ * </pre>
+ *
  * KEEP_FILTERS ({@link io.argosy.broker.command.KeepFilters}):
  *
  * <pre>

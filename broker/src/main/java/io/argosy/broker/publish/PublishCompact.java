@@ -1,6 +1,7 @@
 package io.argosy.broker.publish;
 
 import io.argosy.broker.command.HoldCompact;
+import io.argosy.broker.command.PublishMulti;
 import io.argosy.broker.command.TopicType;
 import io.argosy.broker.command.Until;
 import io.argosy.broker.due.Delays;
@@ -12,6 +13,7 @@ import io.argosy.broker.leader.Proposals.Outcome;
 import io.argosy.broker.leader.Refusal;
 import io.argosy.broker.message.Expansion;
 import io.argosy.broker.message.MessageScan;
+import io.argosy.broker.queue.MultiOutcome;
 import io.argosy.broker.queue.PublishOutcome;
 import io.argosy.broker.topic.TopicView;
 import io.argosy.proto.v2.Code;
@@ -22,6 +24,8 @@ import io.argosy.wire.listener.ClientPort;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -38,6 +42,18 @@ public final class PublishCompact {
 
     /** Of a batch that waits: each of its messages gets a copy when it is released or kept. DNS has no longer names. */
     private static final int HOST_BYTES_MAX = 255;
+
+    /** A request with fewer batches gains little from sharing entries. */
+    private static final int MULTI_BATCHES_MIN = 16;
+
+    /** Of a batch in a multi-queue entry, also when it is decompressed. */
+    private static final int PART_BYTES_MAX = 8 << 10;
+
+    /**
+     * Of all batches in a multi-queue entry. The log indexes file positions at this distance, so a consumer reads about
+     * this much from disk for any entry. No body is empty, so the limit also keeps ordinals below 65,536.
+     */
+    private static final int MULTI_BYTES_MAX = 32 << 10;
 
     private final Proposals proposals;
     private final TopicDoor topics;
@@ -84,6 +100,83 @@ public final class PublishCompact {
                 listener.accept(found.undone());
             }
         });
+    }
+
+    /** Starts publishing the batches of one request, which all belong to one topic. */
+    public Request request(Caller caller, String topic, int batchCount) {
+        boolean shares = batchCount >= MULTI_BATCHES_MIN && features.isOn(Feature.MULTI_QUEUE_ENTRIES);
+        return new Request(
+                caller, topic, shares ? topics.accepting(caller, topic).filter(found -> !found.isFifo()) : Optional.empty());
+    }
+
+    /**
+     * Proposes batches in the order of their request. Consecutive small batches share a log entry, but each is checked
+     * and answered separately. Not thread-safe.
+     */
+    public final class Request {
+
+        private final Caller caller;
+        private final String topic;
+        /** Empty if each batch gets its own entry. */
+        private final Optional<TopicView> sharedTopic;
+
+        private final long timestampMillis = clock.millis();
+        private List<CompactBatch> batches = new ArrayList<>();
+        private List<Consumer<Outcome<Long>>> listeners = new ArrayList<>();
+        private int sizeBytes;
+
+        private Request(Caller caller, String topic, Optional<TopicView> sharedTopic) {
+            this.caller = caller;
+            this.topic = topic;
+            this.sharedTopic = sharedTopic;
+        }
+
+        /** As {@link PublishCompact#publish}, except that the batch may be held back until {@link #flush}. */
+        public void publish(byte[] bytes, int batchAt, int batchBytes, Consumer<Outcome<Long>> listener) {
+            int partBytes = Math.max(batchBytes, CompactBatch.claimedBodiesBytes(bytes, batchAt, batchBytes));
+            if (sharedTopic.isEmpty()
+                    || partBytes > PART_BYTES_MAX
+                    || !CompactBatch.claimsVersion1(bytes, batchAt, batchBytes)) {
+                flush();
+                PublishCompact.this.publish(caller, topic, bytes, batchAt, batchBytes, listener);
+                return;
+            }
+            ByteBuffer payload = ByteBuffer.wrap(bytes, batchAt, batchBytes).slice();
+            // The caller's permission was checked for the whole request.
+            Optional<Refusal> broken = broken(payload, Optional::empty);
+            if (broken.isPresent()) {
+                listener.accept(new Outcome.Refused<>(broken.get()));
+                return;
+            }
+            if (sizeBytes + partBytes > MULTI_BYTES_MAX) {
+                flush();
+            }
+            CompactBatch.stamp(bytes, batchAt, timestampMillis, sharedTopic.get().topicId());
+            batches.add(CompactBatch.of(payload));
+            listeners.add(listener);
+            sizeBytes += partBytes;
+        }
+
+        /** Proposes the batches that were held back. Must be called after the last batch. */
+        public void flush() {
+            if (batches.isEmpty()) {
+                return;
+            }
+            TopicView view = sharedTopic.orElseThrow();
+            PublishMulti command = new PublishMulti(timestampMillis, batches);
+            List<Consumer<Outcome<Long>>> waiting = listeners;
+            batches = new ArrayList<>(waiting.size());
+            listeners = new ArrayList<>(waiting.size());
+            sizeBytes = 0;
+            proposals.propose(command, MultiOutcome.class, outcome -> {
+                for (int i = 0; i < waiting.size(); i++) {
+                    Outcome<Long> result = outcome instanceof Outcome.Done<MultiOutcome> done
+                            ? stored(view, done.result().batches().get(i))
+                            : outcome.undone();
+                    waiting.get(i).accept(result);
+                }
+            });
+        }
     }
 
     /** @param authorization checked before any work that is not proportional to the size of the payload */

@@ -112,6 +112,18 @@ public final class TopicDoor {
         }
     }
 
+    /** Returns the topic if it exists and accepts the caller's messages now. Otherwise {@link #find} says why not. */
+    Optional<TopicView> accepting(Caller caller, String name) {
+        try {
+            return gate.closed().isPresent()
+                    ? Optional.empty()
+                    : uses.find(caller, Use.WRITE, name)
+                            .filter(topic -> open(topic).isDone());
+        } catch (Refusal refusal) {
+            return Optional.empty();
+        }
+    }
+
     void find(Caller caller, String name, Consumer<Outcome<TopicView>> listener) {
         find(caller, name, TopicType.NORMAL, listener);
     }

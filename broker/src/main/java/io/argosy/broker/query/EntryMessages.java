@@ -4,6 +4,7 @@ import io.argosy.broker.command.Command;
 import io.argosy.broker.command.Hold;
 import io.argosy.broker.command.HoldCompact;
 import io.argosy.broker.command.PublishBatch;
+import io.argosy.broker.command.PublishMulti;
 import io.argosy.broker.command.Release;
 import io.argosy.broker.command.ReleaseCompact;
 import io.argosy.broker.command.Until;
@@ -38,12 +39,20 @@ record EntryMessages(Topics topics) {
             case PUBLISH ->
                 single(entry, PublishBatch.of(payload), Optional.empty(), none -> Optional.empty(), wanted, found);
             case PUBLISH_COMPACT ->
-                compact(entry, CompactBatch.of(payload), Optional::empty, none -> Optional.empty(), wanted, found);
+                compact(entry, CompactBatch.of(payload), 0, Optional::empty, none -> Optional.empty(), wanted, found);
+            case PUBLISH_MULTI -> {
+                int firstOrdinal = 0;
+                for (CompactBatch batch : PublishMulti.decode(payload).batches()) {
+                    compact(entry, batch, firstOrdinal, Optional::empty, none -> Optional.empty(), wanted, found);
+                    firstOrdinal += batch.count();
+                }
+            }
             case HOLD_COMPACT -> {
                 HoldCompact hold = HoldCompact.decode(payload);
                 compact(
                         entry,
                         hold.batch(),
+                        0,
                         Optional::empty,
                         ordinal -> Optional.of(hold.until(ordinal)),
                         wanted,
@@ -54,6 +63,7 @@ record EntryMessages(Topics topics) {
                 compact(
                         entry,
                         release.batch(),
+                        0,
                         () -> Optional.of(release.cause()),
                         none -> Optional.empty(),
                         wanted,
@@ -122,10 +132,15 @@ record EntryMessages(Topics topics) {
         }
     }
 
-    /** Nothing of a batch whose topic is deleted, or whose bodies cannot be decompressed. */
+    /**
+     * Nothing of a batch whose topic is deleted, or whose bodies cannot be decompressed.
+     *
+     * @param firstOrdinal of the batch's first message in the entry
+     */
     private void compact(
             Entry entry,
             CompactBatch batch,
+            int firstOrdinal,
             Supplier<Optional<Release.Cause>> cause,
             IntFunction<Optional<Until>> until,
             Wanted wanted,
@@ -142,7 +157,7 @@ record EntryMessages(Topics topics) {
         expansion.ifPresent(open -> ordinals.forEach(ordinal -> found.accept(new Appearance(
                 entry.index(),
                 entry.term(),
-                ordinal,
+                firstOrdinal + ordinal,
                 Command.timestampMillisOf(entry.payload()),
                 batch.topicId(),
                 batch.queueId(),

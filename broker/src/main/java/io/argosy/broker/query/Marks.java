@@ -4,6 +4,7 @@ import io.argosy.broker.command.Command;
 import io.argosy.broker.command.Hold;
 import io.argosy.broker.command.HoldCompact;
 import io.argosy.broker.command.PublishBatch;
+import io.argosy.broker.command.PublishMulti;
 import io.argosy.broker.command.Release;
 import io.argosy.broker.command.ReleaseCompact;
 import io.argosy.broker.command.Withdraw;
@@ -97,6 +98,7 @@ final class Marks {
         switch (Command.kindOf(payload)) {
             case PUBLISH -> of(PublishBatch.of(payload), marks);
             case PUBLISH_COMPACT -> of(CompactBatch.of(payload), marks);
+            case PUBLISH_MULTI -> PublishMulti.decode(payload).batches().forEach(batch -> of(batch, marks));
             case HOLD -> of(Hold.decode(payload).messages(), marks);
             case RELEASE -> of(Release.decode(payload), marks);
             case HOLD_COMPACT -> of(HoldCompact.decode(payload).batch(), marks);

@@ -2,13 +2,13 @@ package io.argosy.broker.queue;
 
 import io.argosy.broker.command.Command;
 import io.argosy.broker.command.HoldCompact;
+import io.argosy.broker.command.PublishMulti;
 import io.argosy.broker.command.ReleaseCompact;
 import io.argosy.broker.feature.Feature;
 import io.argosy.broker.feature.FeatureLevel;
 import io.argosy.broker.message.MessageScan;
 import io.argosy.broker.state.CommandApplier;
 import io.argosy.broker.state.StateStore;
-import io.argosy.broker.state.StateStore.Family;
 import io.argosy.broker.topic.TopicTable;
 import io.argosy.broker.topic.TopicView;
 import io.argosy.broker.waiting.HeldBatch;
@@ -19,13 +19,10 @@ import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactCursor;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.ToIntFunction;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Entries with compact batches: gives the messages of a batch the next offsets of their queue unless the same batch,
@@ -36,22 +33,14 @@ import org.jspecify.annotations.Nullable;
  * <p>Whether message groups belong to the queue of their batch is decided here, after the look for a repetition, and
  * is remembered like an offset. So a producer that hears no can send the messages in another way: no attempt has
  * stored them, and none will.
- *
- * <p>{@link Family#PRODUCERS}, big endian: producer (8), topic id (4), queue id (4) to version 1 (1), time (8),
- * sequence (8), base offset or first ticket (8; -1 if its message groups were misplaced), log index of the entry (8).
- * From feature level 10 on it is version 2, with the newest id counter of a batch (4) at the end.
  */
 public final class CompactApplier implements CommandApplier {
 
     /** How long a producer's newest batch is remembered, in entry time; longer than any producer goes on trying. */
     public static final long WINDOW_MILLIS = 600_000;
 
-    /** How many are remembered at most; about 60 bytes each. */
+    /** How many are remembered at most; about 70 bytes each. */
     static final int ROWS_MAX = 1_000_000;
-
-    private static final int KEY_BYTES = 16;
-    private static final int VERSION_1_BYTES = 33;
-    private static final int VERSION_2_BYTES = 37;
 
     /** In place of an offset. */
     private static final long MISPLACED = -1;
@@ -60,17 +49,11 @@ public final class CompactApplier implements CommandApplier {
     private final QueueIndex queues;
     private final WaitingMessages waiting;
     private final FeatureLevel features;
-    private ProducerSequences sequences = new ProducerSequences(WINDOW_MILLIS, ROWS_MAX);
-
-    /** Of the current run, in order. */
-    private final List<Write> writes = new ArrayList<>();
+    private ProducerRows producers;
 
     private final MessageScan scan = new MessageScan();
 
     private final StoredTotals stored = new StoredTotals();
-
-    @SuppressWarnings("ArrayRecordComponent") // handed straight to the store, never compared
-    private record Write(byte[] key, byte @Nullable [] value) {}
 
     /** Loads what the store holds. */
     public CompactApplier(
@@ -80,41 +63,12 @@ public final class CompactApplier implements CommandApplier {
         this.queues = queues;
         this.features = features;
         topics.onReturn((topicId, renamed, entryTimeMillis) -> topicReturned(topicId, renamed));
-        load(store);
+        this.producers = new ProducerRows(store, new ProducerSequences(WINDOW_MILLIS, ROWS_MAX));
     }
 
     @Override
     public void reload(StateStore store) {
-        sequences = sequences.emptied();
-        writes.clear();
-        load(store);
-    }
-
-    /** In the order of the log, which is the one that forgetting goes by. */
-    private void load(StateStore store) {
-        record Row(ByteBuffer key, ByteBuffer value) {}
-        List<Row> rows = new ArrayList<>();
-        byte[] behindAll = new byte[KEY_BYTES + 1];
-        Arrays.fill(behindAll, (byte) 0xff);
-        store.scan(Family.PRODUCERS, new byte[0], behindAll, (key, value) -> {
-            if (!(value.length == VERSION_1_BYTES && value[0] == 1)
-                    && !(value.length == VERSION_2_BYTES && value[0] == 2)) {
-                throw new IllegalStateException("a producer is stored in an unknown layout");
-            }
-            rows.add(new Row(ByteBuffer.wrap(key), ByteBuffer.wrap(value)));
-            return true;
-        });
-        rows.sort(Comparator.comparingLong(row -> row.value.getLong(25)));
-        for (Row row : rows) {
-            sequences.put(
-                    row.key.getLong(0),
-                    row.key.getInt(8),
-                    row.key.getInt(12),
-                    row.value.getLong(9),
-                    row.value.get(0) == 1 ? ProducerSequences.ID_UNKNOWN : row.value.getInt(VERSION_1_BYTES),
-                    row.value.getLong(17),
-                    row.value.getLong(1));
-        }
+        producers = new ProducerRows(store, producers.sequences().emptied());
     }
 
     /** Any thread. */
@@ -124,7 +78,7 @@ public final class CompactApplier implements CommandApplier {
 
     @Override
     public Set<Command.Kind> kinds() {
-        return Set.of(Command.Kind.PUBLISH_COMPACT, Command.Kind.HOLD_COMPACT, Command.Kind.RELEASE_COMPACT);
+        return Set.of(Command.Kind.PUBLISH_COMPACT, Command.Kind.PUBLISH_MULTI, Command.Kind.HOLD_COMPACT, Command.Kind.RELEASE_COMPACT);
     }
 
     @Override
@@ -133,10 +87,13 @@ public final class CompactApplier implements CommandApplier {
         if (kind == Command.Kind.RELEASE_COMPACT) {
             return release(entry.index(), ReleaseCompact.decode(payload), entryTimeMillis);
         }
+        producers.forgetOld(entryTimeMillis);
+        if (kind == Command.Kind.PUBLISH_MULTI) {
+            return storeAll(entry.index(), PublishMulti.decode(payload).batches(), entryTimeMillis);
+        }
         Optional<HoldCompact> hold =
                 kind == Command.Kind.HOLD_COMPACT ? Optional.of(HoldCompact.decode(payload)) : Optional.empty();
         CompactBatch batch = hold.isPresent() ? hold.get().batch() : CompactBatch.of(payload);
-        forgetOld(entryTimeMillis);
         return store(entry.index(), batch, hold, entryTimeMillis);
     }
 
@@ -168,25 +125,75 @@ public final class CompactApplier implements CommandApplier {
         if (topic.isEmpty() || (!topic.get().hasQueue(queueId) && !batch.hasGroups())) {
             return new PublishOutcome.NoSuchQueue();
         }
-        long producer = batch.producer();
-        int row = producer == 0 ? -1 : sequences.find(producer, batch.topicId(), queueId);
-        if (row >= 0 && batch.sequence() <= sequences.sequence(row) && !hasNewerIds(batch, row)) {
-            return batch.sequence() == sequences.sequence(row)
-                    ? outcome(sequences.baseOffset(row))
-                    : new PublishOutcome.Overtaken();
+        int row = rowOf(batch);
+        if (isDuplicate(batch, row)) {
+            return duplicate(batch, row);
         }
         long base = hold.isPresent()
                 ? hold(logIndex, hold.get(), entryTimeMillis)
                 : append(topic.get(), logIndex, batch, entryTimeMillis);
-        if (producer != 0) {
-            remember(logIndex, batch, row, base, entryTimeMillis);
+        if (batch.producer() != 0) {
+            long idCounter =
+                    features.isOn(Feature.REPETITIONS_BY_ID) ? newestId(batch, row) : ProducerSequences.ID_UNKNOWN;
+            producers.remember(logIndex, batch, idCounter, base, entryTimeMillis);
         }
         return outcome(base);
     }
 
+    private MultiOutcome storeAll(long logIndex, List<CompactBatch> batches, long entryTimeMillis) {
+        int topicId = batches.get(0).topicId();
+        Optional<TopicView> topic = topics.topic(topicId);
+        List<PublishOutcome> outcomes = new ArrayList<>(batches.size());
+        int firstOrdinal = 0;
+        for (CompactBatch batch : batches) {
+            outcomes.add(
+                    topic.isPresent() && topic.get().hasQueue(batch.queueId())
+                            ? storePart(topic.get(), logIndex, batch, firstOrdinal, entryTimeMillis)
+                            : new PublishOutcome.NoSuchQueue());
+            firstOrdinal += batch.count();
+        }
+        queues.endEntry(topicId, logIndex);
+        producers.endEntry(logIndex, entryTimeMillis);
+        return new MultiOutcome(outcomes);
+    }
+
+    private PublishOutcome storePart(
+            TopicView topic, long logIndex, CompactBatch batch, int firstOrdinal, long entryTimeMillis) {
+        int row = rowOf(batch);
+        if (isDuplicate(batch, row)) {
+            return duplicate(batch, row);
+        }
+        stored.add(batch.count(), batch.sizeBytes());
+        TagHashes inBatch = tagHashes(batch);
+        TagHashes inEntry = batch.hasAttributes() ? ordinal -> inBatch.tagHash(ordinal - firstOrdinal) : inBatch;
+        long base = queues.appendPart(
+                topic, batch.queueId(), logIndex, firstOrdinal, batch.count(), entryTimeMillis, inEntry);
+        if (batch.producer() != 0) {
+            producers.rememberPart(logIndex, batch, newestId(batch, row), base, entryTimeMillis);
+        }
+        return new PublishOutcome.Stored(base);
+    }
+
+    /** The producer's row for the queue of the batch; negative if it has none. */
+    private int rowOf(CompactBatch batch) {
+        return batch.producer() == 0
+                ? -1
+                : producers.sequences().find(batch.producer(), batch.topicId(), batch.queueId());
+    }
+
+    private boolean isDuplicate(CompactBatch batch, int row) {
+        return row >= 0 && batch.sequence() <= producers.sequences().sequence(row) && !hasNewerIds(batch, row);
+    }
+
+    private PublishOutcome duplicate(CompactBatch batch, int row) {
+        return batch.sequence() == producers.sequences().sequence(row)
+                ? outcome(producers.sequences().baseOffset(row))
+                : new PublishOutcome.Overtaken();
+    }
+
     /** The counter goes round. */
     private boolean hasNewerIds(CompactBatch batch, int row) {
-        long known = sequences.idCounter(row);
+        long known = producers.sequences().idCounter(row);
         return known != ProducerSequences.ID_UNKNOWN && batch.idCounter() - (int) known > 0;
     }
 
@@ -234,69 +241,26 @@ public final class CompactApplier implements CommandApplier {
         return ordinal -> hashes[ordinal];
     }
 
-    /** @param row the producer's row for the queue; negative if it has none yet */
-    private void remember(long logIndex, CompactBatch batch, int row, long base, long timeMillis) {
-        boolean withId = features.isOn(Feature.REPETITIONS_BY_ID);
-        long idCounter = withId ? newestId(batch, row) : ProducerSequences.ID_UNKNOWN;
-        sequences.put(
-                batch.producer(), batch.topicId(), batch.queueId(), batch.sequence(), idCounter, base, timeMillis);
-        ByteBuffer value = ByteBuffer.allocate(withId ? VERSION_2_BYTES : VERSION_1_BYTES)
-                .put((byte) (withId ? 2 : 1))
-                .putLong(timeMillis)
-                .putLong(batch.sequence())
-                .putLong(base)
-                .putLong(logIndex);
-        if (withId) {
-            value.putInt((int) idCounter);
-        }
-        writes.add(new Write(key(batch.producer(), batch.topicId(), batch.queueId()), value.array()));
-        forgetOld(timeMillis);
-    }
-
     /** A batch that was meant for another queue first has older ids than those before it. */
     private int newestId(CompactBatch batch, int row) {
+        ProducerSequences sequences = producers.sequences();
         boolean older =
                 row >= 0 && sequences.idCounter(row) != ProducerSequences.ID_UNKNOWN && !hasNewerIds(batch, row);
         return older ? (int) sequences.idCounter(row) : batch.idCounter();
     }
 
-    private void forgetOld(long nowMillis) {
-        for (int row = sequences.toForget(nowMillis); row >= 0; row = sequences.toForget(nowMillis)) {
-            forget(row);
-        }
-    }
-
     /** Producers count by the topic's name, and perhaps from 1 again: a new batch must not pass for a repetition. */
     private void topicReturned(int topicId, boolean renamed) {
+        ProducerSequences sequences = producers.sequences();
         for (int row : sequences.rowsOf(topicId)) {
             if (renamed || sequences.idCounter(row) == ProducerSequences.ID_UNKNOWN) {
-                forget(row);
+                producers.forget(row);
             }
         }
-    }
-
-    private void forget(int row) {
-        writes.add(new Write(key(sequences.producer(row), sequences.topicId(row), sequences.queueId(row)), null));
-        sequences.forget(row);
-    }
-
-    private static byte[] key(long producer, int topicId, int queueId) {
-        return ByteBuffer.allocate(KEY_BYTES)
-                .putLong(producer)
-                .putInt(topicId)
-                .putInt(queueId)
-                .array();
     }
 
     @Override
     public void index(StateStore.Batch batch) {
-        for (Write write : writes) {
-            if (write.value == null) {
-                batch.delete(Family.PRODUCERS, write.key);
-            } else {
-                batch.put(Family.PRODUCERS, write.key, write.value);
-            }
-        }
-        writes.clear();
+        producers.writeTo(batch);
     }
 }

@@ -83,7 +83,7 @@ final class IndexSweep {
                 gone.add(newest);
             }
             int topicId = place.getInt(0);
-            if (!trimmed.test(topicId, MessageRun.decode(place.getLong(QUEUE_BYTES), value))) {
+            if (!trimmed.test(topicId, IndexRow.of(key, value).lastBelow(Long.MAX_VALUE))) {
                 newest = null;
                 next = Optional.of(QueueIndex.key(topicId, place.getInt(Integer.BYTES) + 1, 0));
                 return false;

@@ -5,11 +5,11 @@ import java.nio.ByteBuffer;
 /**
  * Messages that follow each other both in a queue and in one entry of the log. Immutable.
  *
- * <p>As a value of the queue index, big endian, under the key topic id (4), queue id (4), base offset (8):
+ * <p>In an {@link IndexRow}, big endian, under the key topic id (4), queue id (4), base offset (8):
  *
  * <pre>
  * field         offset  sizeBytes  meaning
- * version            0          1  1, or 2 if a message has a message group
+ * version            0          1  1; 2 if a message has a message group; 3 if the entry is a PUBLISH_MULTI
  * forms              1          1  tags, the lower half: 0: no message has one; 1: all have the same; 2: one hash each;
  *                                  message groups, the upper half: likewise
  * logIndex           2          8
@@ -24,6 +24,7 @@ public final class MessageRun {
 
     private static final byte VERSION = 1;
     private static final byte VERSION_GROUPS = 2;
+    private static final byte VERSION_MULTI = 3;
     private static final int TAGS_POSITION = 22;
 
     private final long baseOffset;
@@ -59,6 +60,27 @@ public final class MessageRun {
         return target.array();
     }
 
+    /** Encodes the run of one batch in a multi-queue entry. */
+    static byte[] encodePart(long logIndex, int firstOrdinal, int count, long timestampMillis, TagHashes tags) {
+        byte[] value = encode(logIndex, firstOrdinal, count, timestampMillis, tags, TagHashes.NONE);
+        value[0] = VERSION_MULTI;
+        return value;
+    }
+
+    /** Returns the length of the encoded run that starts at the position. */
+    static int encodedBytes(byte[] bytes, int position) {
+        requireRunAt(bytes, position);
+        int forms = bytes[position + 1];
+        int count = ByteBuffer.wrap(bytes).getChar(position + 12);
+        return TAGS_POSITION + 4 * (hashes(forms & 0xf, count) + hashes(forms >> 4, count));
+    }
+
+    private static void requireRunAt(byte[] bytes, int position) {
+        if (bytes.length - position < TAGS_POSITION || bytes[position] < VERSION || bytes[position] > VERSION_MULTI) {
+            throw new IllegalStateException("queue index value of " + bytes.length + " bytes is not of version 1 to 3");
+        }
+    }
+
     private static int form(int firstOrdinal, int count, TagHashes hashes) {
         if (hashes == TagHashes.NONE) {
             return 0;
@@ -77,14 +99,17 @@ public final class MessageRun {
     }
 
     static MessageRun decode(long baseOffset, byte[] value) {
-        if (value.length < TAGS_POSITION || (value[0] != VERSION && value[0] != VERSION_GROUPS)) {
-            throw new IllegalStateException("queue index value of " + value.length + " bytes is not of version 1 or 2");
-        }
+        requireRunAt(value, 0);
         return new MessageRun(baseOffset, value, 0, ByteBuffer.wrap(value).getShort(12) & 0xffff);
     }
 
     public long logIndex() {
         return ByteBuffer.wrap(value).getLong(2);
+    }
+
+    /** Whether its entry also holds batches for other queues. */
+    boolean sharesEntry() {
+        return value[0] == VERSION_MULTI;
     }
 
     /** Ordinal of the first message of this run in its entry. */

@@ -15,6 +15,9 @@ final class ProducerSequences {
 
     static final long ID_UNKNOWN = Long.MIN_VALUE;
 
+    /** In place of the log index of an entry row; see {@link ProducerRows}. */
+    static final long NO_ENTRY_ROW = 0;
+
     private static final int NONE = -1;
     private static final int ROWS_MIN = 64;
 
@@ -28,6 +31,7 @@ final class ProducerSequences {
     private long[] idCounters = new long[ROWS_MIN];
     private long[] baseOffsets = new long[ROWS_MIN];
     private long[] timesMillis = new long[ROWS_MIN];
+    private long[] entryRows = new long[ROWS_MIN];
     private int[] older = new int[ROWS_MIN];
     private int[] newer = new int[ROWS_MIN];
 
@@ -94,8 +98,21 @@ final class ProducerSequences {
         return baseOffsets[row];
     }
 
-    /** Writes a row; it becomes the newest one. */
-    void put(long producer, int topicId, int queueId, long sequence, long idCounter, long baseOffset, long timeMillis) {
+    long entryRow(int row) {
+        return entryRows[row];
+    }
+
+    void setEntryRow(int row, long logIndex) {
+        entryRows[row] = logIndex;
+    }
+
+    /** The row that was written first, or -1. */
+    int oldest() {
+        return oldest;
+    }
+
+    /** Writes a row, which becomes the newest one, and returns it. */
+    int put(long producer, int topicId, int queueId, long sequence, long idCounter, long baseOffset, long timeMillis) {
         int row = find(producer, topicId, queueId);
         if (row == NONE) {
             row = newRow();
@@ -119,6 +136,7 @@ final class ProducerSequences {
             newer[newest] = row;
         }
         newest = row;
+        return row;
     }
 
     /** The oldest row if it can be forgotten at this time, else -1. */
@@ -161,6 +179,7 @@ final class ProducerSequences {
         idCounters = Arrays.copyOf(idCounters, rows);
         baseOffsets = Arrays.copyOf(baseOffsets, rows);
         timesMillis = Arrays.copyOf(timesMillis, rows);
+        entryRows = Arrays.copyOf(entryRows, rows);
         older = Arrays.copyOf(older, rows);
         newer = Arrays.copyOf(newer, rows);
         table = new int[2 * rows];

@@ -24,8 +24,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the messages of each queue lie in the log: one key per {@link MessageRun}, not per message. A queue costs
- * nothing until it is used; then three numbers, which are read from the store at their first use after a restart.
+ * Where the messages of each queue lie in the log: one {@link IndexRow} per {@link MessageRun}, or per several
+ * runs of multi-queue entries, which an {@link IndexBuffer} collects. A queue costs nothing until it is used; then three numbers, which are read from the store at their first use after a restart.
  * Written on the applier thread, read by all.
  *
  * <p>A trim moves one point for all queues ({@link Family#META} under {@code trim}: log index (8), time (8)); the first
@@ -43,6 +43,8 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
 
     private volatile @Nullable Slots[] byTopicId = new @Nullable Slots[16];
     private volatile TrimPoint trim;
+    private final IndexBuffer.Limits bufferLimits;
+    private volatile IndexBuffer buffer;
     private final LongAdder appended = new LongAdder();
 
     // Applier thread only.
@@ -60,17 +62,33 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
     /** Messages in entries up to the index are gone; so are those that their topic kept long enough at the time. */
     private record TrimPoint(long logIndex, long timeMillis, long generation) {}
 
+    /** Without a value it is a deletion: of the range, or of the key if there is no range end. */
     @SuppressWarnings("ArrayRecordComponent") // handed straight to the store, never compared
     private record PendingWrite(byte[] key, byte @Nullable [] value, byte @Nullable [] rangeEnd) {}
 
     /** Loads what the store holds. */
     public QueueIndex(StateStore store, TopicTable topics) {
+        this(store, topics, IndexBuffer.Limits.DEFAULT);
+    }
+
+    QueueIndex(StateStore store, TopicTable topics, IndexBuffer.Limits bufferLimits) {
         this.store = store;
         this.topics = topics;
+        this.bufferLimits = bufferLimits;
+        this.buffer = storedBuffer(store, topics, bufferLimits, pending);
         this.trim = storedTrim(store, 1);
         this.sequencedTrim = trim;
         topics.onDelete(this::topicDeleted);
         topics.onGrow(this::topicGrows);
+    }
+
+    private static IndexBuffer storedBuffer(
+            StateStore store, TopicTable topics, IndexBuffer.Limits limits, List<PendingWrite> writes) {
+        return new IndexBuffer(
+                store,
+                topicId -> topics.stored(topicId).isPresent(),
+                limits,
+                (key, value) -> writes.add(new PendingWrite(key, value, null)));
     }
 
     private static TrimPoint storedTrim(StateStore store, long generation) {
@@ -157,17 +175,21 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         if (from >= to) {
             return runs;
         }
-        Optional<MessageRun> first = runAtOrAfter(topicId, queueId, from);
-        if (first.isEmpty() || first.get().baseOffset() >= to) {
-            return runs; // trimmed or deleted meanwhile
-        }
-        runs.add(first.get().between(from, to));
-        if (first.get().endOffset() < to && runsMax > 1) {
-            byte[] start = key(topicId, queueId, first.get().endOffset());
-            store.scan(Family.QUEUE_INDEX, start, key(topicId, queueId, to), (key, value) -> {
-                runs.add(decode(key, value).between(from, to));
-                return runs.size() < runsMax;
-            });
+        Predicate<IndexRow> collect = row -> {
+            for (MessageRun run : row.runs()) {
+                if (run.endOffset() > from && run.baseOffset() < to) {
+                    runs.add(run.between(from, to));
+                    if (run.endOffset() >= to || runs.size() >= runsMax) {
+                        return false;
+                    }
+                }
+            }
+            return true;
+        };
+        // Rows are missing if they were trimmed or deleted meanwhile.
+        Optional<IndexRow> first = lastRowBelow(topicId, queueId, from + 1);
+        if (first.isEmpty() || collect.test(first.get())) {
+            scanRows(topicId, queueId, from + 1, to, collect);
         }
         return runs;
     }
@@ -255,26 +277,48 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
     }
 
     private Optional<MessageRun> lastBelow(int topicId, int queueId, long offset) {
+        return lastRowBelow(topicId, queueId, offset).map(row -> row.lastBelow(offset));
+    }
+
+    /** The first run of the first row that starts at or after the offset. */
+    private Optional<MessageRun> firstFrom(int topicId, int queueId, long offset) {
         List<MessageRun> found = new ArrayList<>(1);
+        scanRows(topicId, queueId, offset, Long.MAX_VALUE, row -> {
+            found.add(row.runs().get(0));
+            return false;
+        });
+        return found.stream().findFirst();
+    }
+
+    /** The last row that starts below the offset. */
+    private Optional<IndexRow> lastRowBelow(int topicId, int queueId, long offset) {
+        Optional<IndexRow> open = buffer.openRow(topicId, queueId).filter(row -> row.baseOffset() < offset);
+        if (open.isPresent()) {
+            return open;
+        }
+        List<IndexRow> found = new ArrayList<>(1);
         store.scanBackwards(
                 Family.QUEUE_INDEX, key(topicId, queueId, 0), key(topicId, queueId, offset), (key, value) -> {
-                    found.add(decode(key, value));
+                    found.add(IndexRow.of(key, value));
                     return false;
                 });
         return found.stream().findFirst();
     }
 
-    private Optional<MessageRun> firstFrom(int topicId, int queueId, long offset) {
-        List<MessageRun> found = new ArrayList<>(1);
-        store.scan(
-                Family.QUEUE_INDEX,
-                key(topicId, queueId, offset),
-                key(topicId, queueId, Long.MAX_VALUE),
-                (key, value) -> {
-                    found.add(decode(key, value));
-                    return false;
-                });
-        return found.stream().findFirst();
+    /** Visits the rows that start in [from, to), until the visitor returns false. */
+    private void scanRows(int topicId, int queueId, long from, long to, Predicate<IndexRow> visitor) {
+        // The buffer is read first, because a row moves from the buffer to the store.
+        Optional<IndexRow> open =
+                buffer.openRow(topicId, queueId).filter(row -> row.baseOffset() >= from && row.baseOffset() < to);
+        long storedTo = open.map(IndexRow::baseOffset).orElse(to);
+        boolean[] wantsMore = {true};
+        store.scan(Family.QUEUE_INDEX, key(topicId, queueId, from), key(topicId, queueId, storedTo), (key, value) -> {
+            wantsMore[0] = visitor.test(IndexRow.of(key, value));
+            return wantsMore[0];
+        });
+        if (wantsMore[0] && open.isPresent()) {
+            var unused = visitor.test(open.get());
+        }
     }
 
     private long storedEnd(int topicId, int queueId) {
@@ -367,6 +411,35 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
             long timestampMillis,
             TagHashes tags,
             TagHashes groups) {
+        long base = assignOffsets(topic, queueId, count);
+        buffer.close(topic.topicId(), queueId, logIndex);
+        pending.add(new PendingWrite(
+                key(topic.topicId(), queueId, base),
+                MessageRun.encode(logIndex, firstOrdinal, count, timestampMillis, tags, groups),
+                null));
+        return base;
+    }
+
+    /** As {@link #append}, for one batch of a multi-queue entry. Call {@link #endEntry} after the last batch. */
+    long appendPart(
+            TopicView topic,
+            int queueId,
+            long logIndex,
+            int firstOrdinal,
+            int count,
+            long timestampMillis,
+            TagHashes tags) {
+        long base = assignOffsets(topic, queueId, count);
+        byte[] run = MessageRun.encodePart(logIndex, firstOrdinal, count, timestampMillis, tags);
+        buffer.append(topic.topicId(), queueId, base, run);
+        return base;
+    }
+
+    void endEntry(int topicId, long logIndex) {
+        buffer.endEntry(topicId, logIndex);
+    }
+
+    private long assignOffsets(TopicView topic, int queueId, int count) {
         Slots slots = slotsOf(topic);
         long base = nextOffset(topic, queueId);
         if (!slots.touched[queueId]) {
@@ -375,10 +448,6 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         }
         slots.next[queueId] = Math.addExact(base, count);
         appended.add(count);
-        pending.add(new PendingWrite(
-                key(topic.topicId(), queueId, base),
-                MessageRun.encode(logIndex, firstOrdinal, count, timestampMillis, tags, groups),
-                null));
         return base;
     }
 
@@ -397,6 +466,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         touchedCount = 0;
         trimChanged = false;
         sweep.begin();
+        buffer = storedBuffer(source, topics, bufferLimits, pending);
         TrimPoint stored = storedTrim(source, trim.generation + 1);
         synchronized (this) {
             byTopicId = new @Nullable Slots[16];
@@ -423,6 +493,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
 
     private void topicDeleted(int topicId) {
         forgetSlots(topicId);
+        buffer.topicDeleted(topicId);
         pending.add(new PendingWrite(key(topicId, 0, 0), null, key(topicId + 1, 0, 0)));
     }
 
@@ -433,6 +504,8 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
                 batch.put(Family.QUEUE_INDEX, write.key, write.value);
             } else if (write.rangeEnd != null) {
                 batch.deleteRange(Family.QUEUE_INDEX, write.key, write.rangeEnd);
+            } else {
+                batch.delete(Family.QUEUE_INDEX, write.key);
             }
         }
         pending.clear();
@@ -450,6 +523,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
 
     @Override
     public void visible() {
+        buffer.publish(); // before the offsets, which tell readers what they can find
         for (int i = 0; i < touchedCount; i += 2) {
             int topicId = touched[i];
             int queueId = touched[i + 1];
@@ -577,10 +651,6 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         if (topicId < slots.length) {
             slots[topicId] = null;
         }
-    }
-
-    private static MessageRun decode(byte[] key, byte[] value) {
-        return MessageRun.decode(ByteBuffer.wrap(key).getLong(8), value);
     }
 
     static byte[] key(int topicId, int queueId, long offset) {

@@ -2,6 +2,7 @@ package io.argosy.broker.queue;
 
 import io.argosy.broker.command.Command;
 import io.argosy.broker.command.PublishBatch;
+import io.argosy.broker.command.PublishMulti;
 import io.argosy.broker.command.Release;
 import io.argosy.broker.message.Expansion;
 import io.argosy.broker.state.RecentlyUsed;
@@ -24,6 +25,9 @@ public final class QueueReader {
 
     /** How far apart two runs of one read may lie in the log to be fetched by one visit of the disk. */
     private static final long NEAR_ENTRIES = 256;
+
+    /** The same for multi-queue entries, which are much larger than the runs in them. */
+    private static final long NEAR_MULTI_ENTRIES = 8;
 
     private static final int DISK_READ_BYTES = 1 << 20;
 
@@ -100,7 +104,8 @@ public final class QueueReader {
         }
 
         private CompletableFuture<List<StoredMessage>> fetch(long index) {
-            boolean nearby = next + 1 < runs.size() && runs.get(next + 1).logIndex() - index <= NEAR_ENTRIES;
+            long near = runs.get(next).sharesEntry() ? NEAR_MULTI_ENTRIES : NEAR_ENTRIES;
+            boolean nearby = next + 1 < runs.size() && runs.get(next + 1).logIndex() - index <= near;
             return log.read(index, nearby ? DISK_READ_BYTES : 1)
                     .thenCompose(found -> {
                         // The answer as well is kept for a while, and counted by the bytes of its messages.
@@ -121,30 +126,39 @@ public final class QueueReader {
         private void take(MessageRun run, Entry entry) {
             ByteBuffer payload = Release.storedBy(entry.payload());
             if (Command.kindOf(payload) == Command.Kind.PUBLISH_COMPACT) {
-                expand(run, CompactBatch.of(payload));
+                expand(run, CompactBatch.of(payload), 0);
+            } else if (Command.kindOf(payload) == Command.Kind.PUBLISH_MULTI) {
+                PublishMulti.Part part = PublishMulti.partWith(payload, run.firstOrdinal());
+                expand(run, part.batch(), part.firstOrdinal());
             } else {
                 view(run, PublishBatch.of(payload), Release.targetGroupOf(entry.payload()));
             }
         }
 
-        /** Adds nothing of a batch whose topic is gone for good or whose bodies cannot be decompressed. */
-        private void expand(MessageRun run, CompactBatch batch) {
+        /**
+         * Adds nothing of a batch whose topic is gone for good or whose bodies cannot be decompressed.
+         *
+         * @param batchOrdinal of the batch's first message in its entry
+         */
+        private void expand(MessageRun run, CompactBatch batch, int batchOrdinal) {
             Optional<Expansion> expansion = topics.stored(batch.topicId())
                     .flatMap(topic ->
-                            bodies(run.logIndex(), batch).map(bodies -> new Expansion(batch, bodies, topic.name())));
+                            bodies(run, batch).map(bodies -> new Expansion(batch, bodies, topic.name())));
             for (int i = 0; expansion.isPresent() && i < run.count() && (messages.isEmpty() || bytes < bytesMax); i++) {
                 int ordinal = run.firstOrdinal() + i;
-                ByteBuffer message = expansion.get().message(ordinal);
+                ByteBuffer message = expansion.get().message(ordinal - batchOrdinal);
                 bytes += message.remaining();
                 messages.add(new StoredMessage(
                         run.baseOffset() + i, message, run.timestampMillis(), run.logIndex(), ordinal));
             }
         }
 
-        private Optional<ByteBuffer> bodies(long logIndex, CompactBatch batch) {
-            if (batch.codec() == BodyCodec.NONE) {
+        private Optional<ByteBuffer> bodies(MessageRun run, CompactBatch batch) {
+            // The cache holds one batch per entry, and the batches of a multi-queue entry are small.
+            if (batch.codec() == BodyCodec.NONE || run.sharesEntry()) {
                 return batch.openBodies();
             }
+            long logIndex = run.logIndex();
             return opened.get(logIndex).or(() -> {
                 Optional<ByteBuffer> bodies = batch.openBodies();
                 bodies.ifPresent(found -> opened.keep(logIndex, found));

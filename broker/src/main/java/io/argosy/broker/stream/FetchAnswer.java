@@ -4,6 +4,7 @@ import com.google.protobuf.CodedOutputStream;
 import io.argosy.broker.command.Command;
 import io.argosy.broker.command.PublishBatch;
 import io.argosy.broker.command.PublishBatch.ClientHash;
+import io.argosy.broker.command.PublishMulti;
 import io.argosy.broker.command.Release;
 import io.argosy.broker.command.ReleaseCompact;
 import io.argosy.broker.message.Expansion;
@@ -91,6 +92,18 @@ final class FetchAnswer {
         }
 
         void add(MessageRun run, Entry stored) {
+            if (Command.kindOf(stored.payload()) == Command.Kind.PUBLISH_MULTI) {
+                PublishMulti.Part part = PublishMulti.partWith(stored.payload(), run.firstOrdinal());
+                // A copy, because a view would keep the whole entry in memory while only the batch is counted.
+                ByteBuffer batch = ByteBuffer.allocate(part.batch().sizeBytes())
+                        .put(part.batch().bytes())
+                        .flip();
+                append(
+                        run,
+                        Entry.of(stored.index(), stored.term(), stored.type(), batch),
+                        run.firstOrdinal() - part.firstOrdinal());
+                return;
+            }
             boolean skipped = !group.isEmpty()
                     && !Release.targetGroupOf(stored.payload()).orElse(group).equals(group);
             Entry entry = skipped
@@ -98,7 +111,10 @@ final class FetchAnswer {
                     : readable(run, stored);
             // Single messages that were cut out, or made of a batch, begin with the run.
             boolean isCut = skipped || (entry != stored && Command.kindOf(entry.payload()) == Command.Kind.PUBLISH);
-            int firstOrdinal = isCut ? 0 : run.firstOrdinal();
+            append(run, entry, isCut ? 0 : run.firstOrdinal());
+        }
+
+        private void append(MessageRun run, Entry entry, int firstOrdinal) {
             int fieldsBytes = CodedOutputStream.computeUInt64Size(Run.BASE_OFFSET_FIELD_NUMBER, run.baseOffset())
                     + CodedOutputStream.computeUInt32Size(Run.FIRST_ORDINAL_FIELD_NUMBER, firstOrdinal)
                     + CodedOutputStream.computeUInt32Size(Run.COUNT_FIELD_NUMBER, run.count())

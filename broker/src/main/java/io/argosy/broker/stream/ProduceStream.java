@@ -5,6 +5,7 @@ import io.argosy.broker.leader.Proposals.Outcome;
 import io.argosy.broker.leader.Refusal;
 import io.argosy.broker.leader.Steps;
 import io.argosy.broker.leader.Timers;
+import io.argosy.broker.publish.PublishCompact;
 import io.argosy.broker.quota.Direction;
 import io.argosy.broker.quota.UserQuota;
 import io.argosy.broker.quota.UserQuota.UsedUp;
@@ -237,9 +238,12 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
             answerAll(request, new Outcome.Refused<>(rejection.get()));
             return;
         }
-        for (int ordinal = 0; ordinal < request.in.batches().size(); ordinal++) {
-            publish(request, ordinal);
+        int count = request.in.batches().size();
+        PublishCompact.Request publishing = service.publish().request(caller, request.topic, count);
+        for (int ordinal = 0; ordinal < count; ordinal++) {
+            publish(request, ordinal, publishing);
         }
+        publishing.flush();
     }
 
     /** The leader decompresses each batch once to validate it. Returns why this request may not cause that work. */
@@ -268,7 +272,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         }
     }
 
-    private void publish(Request request, int ordinal) {
+    private void publish(Request request, int ordinal, PublishCompact.Request publishing) {
         BatchIn in = request.in;
         Place batch = in.batches().get(ordinal);
         long by = CompactBatch.claimedProducer(in.bytes(), batch.at(), batch.sizeBytes());
@@ -283,7 +287,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
             return;
         }
         try {
-            service.publish().publish(caller, request.topic, in.bytes(), batch.at(), batch.sizeBytes(), result -> {
+            publishing.publish(in.bytes(), batch.at(), batch.sizeBytes(), result -> {
                 if (by != 0 && result.isDone() && !isKnown(by)) {
                     note(by);
                 }

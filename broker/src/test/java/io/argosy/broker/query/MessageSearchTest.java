@@ -11,6 +11,7 @@ import io.argosy.broker.command.Hold;
 import io.argosy.broker.command.HoldCompact;
 import io.argosy.broker.command.Keep;
 import io.argosy.broker.command.PublishBatch;
+import io.argosy.broker.command.PublishMulti;
 import io.argosy.broker.command.RaiseLevel;
 import io.argosy.broker.command.Release;
 import io.argosy.broker.command.ReleaseCompact;
@@ -163,6 +164,20 @@ class MessageSearchTest {
 
     /** As our own clients send them. */
     private void sendBatch(String topic, int first, List<String> keys) {
+        ByteBuffer payload = batch(topic, 0, first, keys).bytes();
+        leader.raft.propose(payload, Entry.crcOf(payload), result -> {});
+    }
+
+    /** In one entry, each message in a batch of its own, for alternating queues. */
+    private void sendToManyQueues(String topic, int first, List<String> keys) {
+        leader.commit(new PublishMulti(
+                leader.nowMillis.get(),
+                IntStream.range(0, keys.size())
+                        .mapToObj(i -> batch(topic, i % 3, first + i, List.of(keys.get(i))))
+                        .toList()));
+    }
+
+    private CompactBatch batch(String topic, int queueId, int first, List<String> keys) {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[1 << 16], "host");
         for (String key : keys) {
             builder.add(
@@ -172,7 +187,7 @@ class MessageSearchTest {
                     Map.of());
         }
         byte[] batch = builder.seal(new CompactBatchBuilder.Labels(
-                        0, 7, first + 1, 1_700_000_000_000L, MessageIds.seconds(1_700_000_000_000L), first))
+                        queueId, 7, first + 1, 1_700_000_000_000L, MessageIds.seconds(1_700_000_000_000L), first))
                 .toByteBuffer()
                 .array();
         CompactBatch.stamp(
@@ -180,8 +195,7 @@ class MessageSearchTest {
                 0,
                 leader.nowMillis.get(),
                 leader.topics.topic(topic).orElseThrow().topicId());
-        ByteBuffer payload = ByteBuffer.wrap(batch);
-        leader.raft.propose(payload, Entry.crcOf(payload), result -> {});
+        return CompactBatch.of(ByteBuffer.wrap(batch));
     }
 
     private Query query(String topic, String key, boolean newestFirst, int limit, String next) {
@@ -226,7 +240,9 @@ class MessageSearchTest {
             for (int i = random.nextInt(3) == 0 ? random.nextInt(1, 20) : 1; i > 0; i--) {
                 keys.add("k" + random.nextInt(10));
             }
-            if (keys.size() > 1) {
+            if (keys.size() % 3 == 0) {
+                sendToManyQueues(topic, number, keys);
+            } else if (keys.size() > 1) {
                 sendBatch(topic, number, keys);
             } else {
                 send(topic, number, keys.get(0));

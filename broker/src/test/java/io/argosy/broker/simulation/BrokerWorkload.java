@@ -16,6 +16,7 @@ import io.argosy.broker.command.Keep;
 import io.argosy.broker.command.OldRetention;
 import io.argosy.broker.command.PublishBatch;
 import io.argosy.broker.command.PublishBatch.ClientHash;
+import io.argosy.broker.command.PublishMulti;
 import io.argosy.broker.command.RaiseLevel;
 import io.argosy.broker.command.Release;
 import io.argosy.broker.command.ReleaseCompact;
@@ -210,7 +211,8 @@ final class BrokerWorkload implements Workload {
             return afterDeletion(operation, random);
         }
         if (random.nextBoolean()) {
-            return compact(operation, payloadBytesMax, random);
+            ByteBuffer compact = compact(operation, payloadBytesMax, random);
+            return operation % 4 == 1 ? multi(operation, CompactBatch.of(compact).topicId()) : compact;
         }
         ClientHash client = random.nextInt(10) == 0 ? ClientHash.NONE : ClientHash.of("c" + random.nextInt(2));
         ByteString message = Message.newBuilder()
@@ -414,6 +416,17 @@ final class BrokerWorkload implements Workload {
         byte[] batch = CompactBatches.sealed(
                 builder, random.nextInt(4), random.nextInt(5), 1 + operation / 20 + random.nextInt(3));
         return CompactBatches.command(batch, operation, 1 + random.nextInt(10));
+    }
+
+    /** As {@link #compact}, with other producers: no leader proposes these before batches are remembered by id. */
+    private static ByteBuffer multi(long operation, int topicId) {
+        SplittableRandom random = new SplittableRandom(operation);
+        List<CompactBatch> batches = Stream.generate(() -> CompactBatches.batch(
+                        20 + random.nextInt(2), random.nextInt(5), 1 + operation / 20 + random.nextInt(3), "a", "b"))
+                .limit(1 + random.nextInt(4))
+                .map(batch -> CompactBatch.of(CompactBatches.command(batch, operation, topicId)))
+                .toList();
+        return new PublishMulti(operation, batches).encode();
     }
 
     @Override

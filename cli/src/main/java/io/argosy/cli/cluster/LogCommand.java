@@ -18,6 +18,7 @@ import io.argosy.broker.command.KeptFilter;
 import io.argosy.broker.command.NoteChange;
 import io.argosy.broker.command.PublishBatch;
 import io.argosy.broker.command.RaiseLevel;
+import io.argosy.broker.command.PublishMulti;
 import io.argosy.broker.command.Release;
 import io.argosy.broker.command.ReleaseCompact;
 import io.argosy.broker.command.ReplaceSettings;
@@ -201,6 +202,7 @@ public final class LogCommand extends CommandGroup {
             return switch (kind) {
                 case PUBLISH -> text + publish(body, PublishBatch.of(payload));
                 case PUBLISH_COMPACT -> text + publish(body, CompactBatch.of(payload));
+                case PUBLISH_MULTI -> text + publish(body, PublishMulti.decode(payload));
                 case CREATE_TOPIC -> {
                     if (SpreadTopic.isIn(payload)) {
                         SpreadTopic spread = SpreadTopic.decode(payload);
@@ -359,6 +361,15 @@ public final class LogCommand extends CommandGroup {
             return untils.get(0) instanceof Until.Time due
                     ? "from " + Instant.ofEpochMilli(due.millis()) + " on: "
                     : "once its transaction is committed: ";
+        }
+
+        private String publish(ObjectNode body, PublishMulti multi) {
+            var batches = body.putArray("batches");
+            StringBuilder text = new StringBuilder("batches=" + multi.batches().size());
+            for (CompactBatch batch : multi.batches()) {
+                text.append(System.lineSeparator()).append("  ").append(publish(batches.addObject(), batch));
+            }
+            return text.toString();
         }
 
         private String publish(ObjectNode body, CompactBatch batch) {

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.argosy.broker.command.Command;
 import io.argosy.broker.command.CreateTopic;
+import io.argosy.broker.command.PublishMulti;
 import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.basics.ExitCodes;
 import io.argosy.raft.Entry;
@@ -15,6 +17,8 @@ import io.argosy.raft.RaftConfig;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.raft.storage.LocalStore;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchBuilder;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -50,6 +54,24 @@ final class LogDumpTest {
             assertThat(item.path("command").asText()).isEqualTo("CREATE_TOPIC");
             assertThat(item.path("topic").asText()).isEqualTo("orders");
             assertThat(item.path("queues").asInt()).isEqualTo(7);
+        });
+    }
+
+    @Test
+    void eachBatchOfAMultiQueueEntryIsShown() throws IOException {
+        List<CompactBatch> batches = new ArrayList<>();
+        for (int queueId : List.of(3, 5)) {
+            CompactBatchBuilder builder = new CompactBatchBuilder(new byte[8], "");
+            builder.add(ByteBuffer.allocate(1));
+            batches.add(CompactBatch.of(builder.seal(new CompactBatchBuilder.Labels(queueId, 1, 1, 0, 0, 0))
+                    .toByteBuffer()));
+        }
+        writeLog(new PublishMulti(1, batches));
+
+        assertThat(dump("-o", "jsonl")).isZero();
+        assertThat(items()).anySatisfy(item -> {
+            assertThat(item.path("command").asText()).isEqualTo("PUBLISH_MULTI");
+            assertThat(item.path("batches").findValuesAsText("queueId")).containsExactly("3", "5");
         });
     }
 
@@ -95,16 +117,19 @@ final class LogDumpTest {
     }
 
     private Path writeLog() throws IOException {
+        return writeLog(new CreateTopic(1_700_000_000_000L, "orders", 7, Duration.ofHours(1)));
+    }
+
+    private Path writeLog(Command command) throws IOException {
         RaftConfig.Storage storage = new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 1 << 20, 1 << 30);
         try (LocalStore store = LocalStore.open(new FileSystemDisk(), folder, storage, UUID::randomUUID)) {
             Membership membership =
                     new Membership(UUID.randomUUID(), List.of(new Member(new ReplicaId(1), store.storeUuid())));
             store.adopt("g1", membership);
-            ByteBuffer create = new CreateTopic(1_700_000_000_000L, "orders", 7, Duration.ofHours(1)).encode();
             store.log()
                     .append(List.of(
                             Entry.of(2, 1, EntryType.NOOP, ByteBuffer.allocate(0)),
-                            Entry.of(3, 1, EntryType.COMMAND, create)));
+                            Entry.of(3, 1, EntryType.COMMAND, command.encode())));
             store.log().sync();
         }
         try (var files = Files.list(folder)) {

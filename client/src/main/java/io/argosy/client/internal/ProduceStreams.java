@@ -66,6 +66,12 @@ public final class ProduceStreams implements AutoCloseable {
          */
         void stored(long baseOffset, int topicId, boolean untouched);
 
+        /**
+         * Follows {@link #stored} on the same thread, after all batches of the response have their outcome, so that they
+         * can be completed together.
+         */
+        default void responseEnded() {}
+
         void failed(CallFailure failure);
 
         /** Asked now and then, under the lock of the streams: if so, the batch fails as if its time were over. */
@@ -245,8 +251,12 @@ public final class ProduceStreams implements AutoCloseable {
         return open.isEmpty() ? Sweep.NEVER : nextNanos;
     }
 
-    /** One answer to one batch; what is returned tells its outcome, if it has one now. */
-    private synchronized Optional<Runnable> answered(Stream stream, ProduceOutcome answer) {
+    /**
+     * One answer to one batch, under the lock; what is returned tells its outcome, if it has one now.
+     *
+     * @param stored gets the batch's outcome if the batch is stored
+     */
+    private Optional<Runnable> answered(Stream stream, ProduceOutcome answer, List<Outcome> stored) {
         Delivery delivery = stream.underWay.get(answer.getCorrelation());
         if (delivery != null) {
             stream.putDown(delivery);
@@ -258,6 +268,7 @@ public final class ProduceStreams implements AutoCloseable {
         if (answer.getCode() == Code.OK_VALUE) {
             boolean untouched = delivery.attempts == 1;
             Outcome outcome = settle(delivery);
+            stored.add(outcome);
             Queue queue = delivery.parcel.queue;
             return Optional.of(() -> {
                 if (answer.getQueueCount() > 0) {
@@ -387,8 +398,18 @@ public final class ProduceStreams implements AutoCloseable {
         @Override
         public void answered(ProduceResponse answer) {
             link.silence().heard(server);
-            for (ProduceOutcome outcome : answer.getOutcomesList()) {
-                ProduceStreams.this.answered(this, outcome).ifPresent(Runnable::run);
+            List<Runnable> reports = new ArrayList<>(answer.getOutcomesCount());
+            List<Outcome> stored = new ArrayList<>(answer.getOutcomesCount());
+            try {
+                synchronized (ProduceStreams.this) {
+                    for (ProduceOutcome outcome : answer.getOutcomesList()) {
+                        ProduceStreams.this.answered(this, outcome, stored).ifPresent(reports::add);
+                    }
+                }
+            } finally {
+                // Also after a malformed outcome: no other code knows the batches that were settled before it.
+                reports.forEach(Runnable::run);
+                stored.forEach(Outcome::responseEnded);
             }
         }
 

@@ -36,6 +36,7 @@ final class ProduceService implements Incoming<BatchIn> {
     @Override
     public void message(BatchIn request) {
         underWay++;
+        group.largestRequestBytes = Math.max(group.largestRequestBytes, request.bytes().length);
         take(request, HOLD_MILLIS);
     }
 

@@ -36,6 +36,8 @@ public final class SimulatedGroup {
     final SendLog sent;
     final Deliveries deliveries;
     int queuesMax;
+
+    int largestRequestBytes;
     boolean lacksTopics;
     int responsesToLose;
     int renewalsToLose;
@@ -69,6 +71,10 @@ public final class SimulatedGroup {
 
     public List<SimulatedHost> hosts() {
         return hosts;
+    }
+
+    public int largestRequestBytes() {
+        return largestRequestBytes;
     }
 
     public StoredLog log() {

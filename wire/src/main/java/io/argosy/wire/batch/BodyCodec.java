@@ -120,6 +120,11 @@ public enum BodyCodec {
     abstract Optional<byte[]> open(byte[] compressed, int openedBytes);
 
     static Optional<BodyCodec> ofCode(byte code) {
-        return Arrays.stream(values()).filter(codec -> codec.code == code).findAny();
+        for (BodyCodec codec : values()) {
+            if (codec.code == code) {
+                return Optional.of(codec);
+            }
+        }
+        return Optional.empty();
     }
 }

@@ -119,6 +119,11 @@ public final class CompactBatch {
         return sizeBytes < HEADER_BYTES ? 0 : Math.max(0, ByteBuffer.wrap(bytes).getInt(at + BODIES_BYTES_AT));
     }
 
+    /** Returns whether a batch claims to have no times and no message groups, before the batch is checked. */
+    public static boolean claimsVersion1(byte[] bytes, int at, int sizeBytes) {
+        return sizeBytes >= HEADER_BYTES && bytes[at + 1] == VERSION;
+    }
+
     /** The producer that a batch claims to be of, before it is checked; 0 if it is of none. */
     public static long claimedProducer(byte[] bytes, int at, int sizeBytes) {
         return sizeBytes < HEADER_BYTES ? 0 : ByteBuffer.wrap(bytes).getLong(at + PRODUCER_AT);

@@ -201,8 +201,8 @@ class ExamTest {
                         Rule.NOT_EARLY,
                         "a batch that is sent again waits twice",
                         "queue/CompactApplier.java",
-                        "if (row >= 0 && batch.sequence()",
-                        "if (row >= 0 && hold.isEmpty() && batch.sequence()",
+                        "return row >= 0 && batch.sequence()",
+                        "return row >= 0 && !batch.waits() && batch.sequence()",
                         89_647),
                 new Fault(
                         Rule.ASKED,

@@ -163,6 +163,9 @@ final class Life implements Loops, Timers {
     }
 
     LeaderCall call(String method) {
+        if (method.equals(InManyBatches.METHOD)) {
+            return InManyBatches.at(leading);
+        }
         if (method.equals(InBatch.METHOD)) {
             return InBatch.at(leading);
         }

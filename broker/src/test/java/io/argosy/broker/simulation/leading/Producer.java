@@ -8,6 +8,7 @@ import io.argosy.proto.v1.EndTransactionsResponse;
 import io.argosy.proto.v1.FailedEnd;
 import io.argosy.proto.v1.ProduceOutcome;
 import io.argosy.proto.v1.ProduceRequest;
+import io.argosy.proto.v1.ProduceResponse;
 import io.argosy.proto.v1.TicketRun;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.EndTransactionRequest;
@@ -105,7 +106,9 @@ final class Producer extends ClientProcess {
         if (task != null) {
             world.judge().sends(task.sent);
             Sent first = task.sent.get(0);
-            if (InBatch.is(first)) {
+            if (InManyBatches.is(first)) {
+                attemptMany(task, InManyBatches.request(task.sent, this::queueOf), 1);
+            } else if (InBatch.is(first)) {
                 attempt(task, InBatch.request(world, task.sent, queueOf(first)), 1);
             } else {
                 attempt(task, 1, false);
@@ -135,6 +138,38 @@ final class Producer extends ClientProcess {
                     } else {
                         again.run();
                     }
+                },
+                again);
+    }
+
+    /** Retries all batches until one response acknowledges all of them. */
+    private void attemptMany(Task task, ProduceRequest batches, int tries) {
+        Runnable again = () -> {
+            if (tries < TRIES) {
+                after(random.nextLong(VirtualTime.SECOND), () -> attemptMany(task, batches, tries + 1));
+            } else {
+                again(task, tries, true);
+            }
+        };
+        call(
+                InManyBatches.METHOD,
+                batches.toBuilder().setCorrelation(tries).build(),
+                ProduceResponse.parser(),
+                CALL_NANOS,
+                responses -> {
+                    List<ProduceOutcome> outcomes = responses.get(0).getOutcomesList();
+                    boolean allStored = outcomes.size() == task.sent.size()
+                            && outcomes.stream().allMatch(outcome -> outcome.getCode() == Code.OK_VALUE);
+                    // Some responses are lost.
+                    if (!allStored || random.nextInt(4) == 0) {
+                        again.run();
+                        return;
+                    }
+                    for (int i = 0; i < outcomes.size(); i++) {
+                        world.judge()
+                                .stored(task.sent.get(i).id(), outcomes.get(i).getBaseOffset());
+                    }
+                    next();
                 },
                 again);
     }

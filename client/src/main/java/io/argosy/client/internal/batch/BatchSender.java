@@ -57,6 +57,12 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     /** Of the batches that share a request, together. */
     private static final int SHARED_BYTES_MAX = 64 << 10;
 
+    /** A request may exceed {@link #SHARED_BYTES_MAX} if its batches are at most this large on average. */
+    private static final int SMALL_BATCH_BYTES = 8 << 10;
+
+    /** Of such a request. Eight of them fill the default limit of bytes in flight. */
+    private static final int SMALL_BATCHES_BYTES_MAX = 512 << 10;
+
     private static final long WATCH_MILLIS = 100;
 
     private final ProduceStreams streams;
@@ -276,11 +282,30 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     /** A batch with its number and its name. */
     private record Leaving(SendBatch batch, Labels labels) {}
 
+    /** A batch that the broker has stored; see {@link ProduceStreams.Outcome#stored}. */
+    private record Stored(SendBatch batch, long baseOffset, int topicId, boolean untouched) {}
+
     /** Batches that leave in one request; how many of them are still under way is guarded by the lock. */
     private final class Request implements Departures.Request {
         private final List<Leaving> batches = new ArrayList<>(1);
         private long sizeBytes;
         private int open;
+
+        /** Stored batches that are not completed yet. Guarded by this request. */
+        private List<Stored> stored = List.of();
+
+        synchronized void addStored(Stored batch) {
+            if (stored.isEmpty()) {
+                stored = new ArrayList<>();
+            }
+            stored.add(batch);
+        }
+
+        synchronized List<Stored> takeStored() {
+            List<Stored> taken = stored;
+            stored = List.of();
+            return taken;
+        }
 
         @Override
         public long sizeBytes() {
@@ -330,9 +355,11 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     }
 
     private static boolean fits(QueueBacklog next, QueueBacklog first, Request request) {
+        int smallBytesMax = Math.min(SMALL_BATCHES_BYTES_MAX, (request.batches.size() + 1) * SMALL_BATCH_BYTES);
+        int bytesMax = Math.max(SHARED_BYTES_MAX, smallBytesMax);
         return next.queue.group().equals(first.queue.group())
                 && request.batches.size() < BatchIn.BATCHES_MAX
-                && request.sizeBytes + next.waiting.element().messages.sizeBytes() <= SHARED_BYTES_MAX;
+                && request.sizeBytes + next.waiting.element().messages.sizeBytes() <= bytesMax;
     }
 
     private SendBatch takeFirst(QueueBacklog backlog) {
@@ -359,8 +386,12 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         return new Parcel(batch.backlog.queue, sealed, batch.deadlineNanos, new ProduceStreams.Outcome() {
             @Override
             public void stored(long baseOffset, int topicId, boolean untouched) {
-                finish(request, batch, untouched && !batch.leftBefore);
-                tell(List.of(batch), () -> batch.succeed(owner, baseOffset, topicId));
+                request.addStored(new Stored(batch, baseOffset, topicId, untouched && !batch.leftBefore));
+            }
+
+            @Override
+            public void responseEnded() {
+                completeStored(request);
             }
 
             @Override
@@ -385,9 +416,22 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         });
     }
 
+    /** Completes the batches together, so that the lock is taken and a waiting sender is woken only once. */
+    private void completeStored(Request request) {
+        List<Stored> stored = request.takeStored();
+        if (stored.isEmpty()) {
+            return;
+        }
+        List<SendBatch> batches = stored.stream().map(Stored::batch).toList();
+        release(batches);
+        change(() -> stored.forEach(each -> finish(request, each.batch, each.untouched)));
+        tell(batches, () -> stored.forEach(each -> each.batch.succeed(owner, each.baseOffset, each.topicId)));
+    }
+
     private void failBatch(Request request, SendBatch batch, CallFailure failure) {
         log.debug("batch failed queue={} messages={} reason={}", batch.backlog.ref, batch.count(), failure);
-        finish(request, batch, false);
+        owner.release(batch.heldBytes());
+        change(() -> finish(request, batch, false));
         ArgosyException exception = owner.exception(failure);
         tell(List.of(batch), () -> batch.failed(owner, exception));
     }
@@ -423,20 +467,17 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     }
 
     /**
-     * Frees what the batch held and lets the next ones leave.
+     * Frees the batch's lane and array. Under the lock.
      *
      * @param untouched its array is not read any more
      */
     private void finish(Request request, SendBatch batch, boolean untouched) {
-        owner.release(batch.heldBytes());
-        change(() -> {
-            arrived(request, batch);
-            unfinished.remove(batch);
-            if (untouched) {
-                bodies.giveBack(batch.messages.array());
-            }
-            consider(batch.backlog);
-        });
+        arrived(request, batch);
+        unfinished.remove(batch);
+        if (untouched) {
+            bodies.giveBack(batch.messages.array());
+        }
+        consider(batch.backlog);
     }
 
     /** It is under way no more. */

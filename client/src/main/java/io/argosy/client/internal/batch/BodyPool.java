@@ -10,6 +10,9 @@ final class BodyPool {
     private static final int KEPT_MAX = 16;
     private static final int FRESH_BYTES = 4 << 10;
 
+    /** Of arrays that never grew: a producer with many queues gets hundreds of them back with each response. */
+    private static final int SMALL_KEPT_MAX = 2048;
+
     private final int keptBytesMax;
     private final Deque<byte[]> free = new ArrayDeque<>();
 
@@ -26,7 +29,8 @@ final class BodyPool {
 
     /** Only for arrays that no other code can still read. */
     void giveBack(byte[] array) {
-        if (free.size() < KEPT_MAX && array.length <= keptBytesMax) {
+        int keptMax = array.length == FRESH_BYTES ? SMALL_KEPT_MAX : KEPT_MAX;
+        if (free.size() < keptMax && array.length <= keptBytesMax) {
             free.addLast(array);
         }
     }
