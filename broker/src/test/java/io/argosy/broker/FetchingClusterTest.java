@@ -163,7 +163,9 @@ final class FetchingClusterTest {
                 .build();
         await().atMost(SOON)
                 .until(() -> leader().createTopic(wide).getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS);
-        await().atMost(SOON).ignoreExceptions().until(() -> client.queues("wide").size() == queues);
+        await().atMost(SOON)
+                .ignoreExceptions()
+                .until(() -> client.queues("wide").size() == queues);
         long before = cluster.broker(cluster.awaitLeader()).node().status().lastIndex();
         try (Producer producer = client.producer().linger(Duration.ofMinutes(1)).build()) {
             for (int i = 0; i < count; i++) {

@@ -56,7 +56,8 @@ class ManyQueuesTest {
         for (int i = 0; i < sends.size(); i++) {
             assertThat(sends.get(i).join().queueOffset()).isEqualTo(i / QUEUES);
             assertThat(group.log().queue("t", i % QUEUES)).hasSize(ROUNDS);
-            assertThat(group.log().queue("t", i % QUEUES).get(i / QUEUES).body()).startsWith(i + " ");
+            assertThat(group.log().queue("t", i % QUEUES).get(i / QUEUES).body())
+                    .startsWith(i + " ");
         }
         assertThat(group.largestRequestBytes()).isBetween(256 << 10, 520 << 10);
     }

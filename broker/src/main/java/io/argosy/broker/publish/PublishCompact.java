@@ -106,7 +106,9 @@ public final class PublishCompact {
     public Request request(Caller caller, String topic, int batchCount) {
         boolean shares = batchCount >= MULTI_BATCHES_MIN && features.isOn(Feature.MULTI_QUEUE_ENTRIES);
         return new Request(
-                caller, topic, shares ? topics.accepting(caller, topic).filter(found -> !found.isFifo()) : Optional.empty());
+                caller,
+                topic,
+                shares ? topics.accepting(caller, topic).filter(found -> !found.isFifo()) : Optional.empty());
     }
 
     /**
@@ -151,7 +153,8 @@ public final class PublishCompact {
             if (sizeBytes + partBytes > MULTI_BYTES_MAX) {
                 flush();
             }
-            CompactBatch.stamp(bytes, batchAt, timestampMillis, sharedTopic.get().topicId());
+            CompactBatch.stamp(
+                    bytes, batchAt, timestampMillis, sharedTopic.get().topicId());
             batches.add(CompactBatch.of(payload));
             listeners.add(listener);
             sizeBytes += partBytes;

@@ -78,7 +78,11 @@ public final class CompactApplier implements CommandApplier {
 
     @Override
     public Set<Command.Kind> kinds() {
-        return Set.of(Command.Kind.PUBLISH_COMPACT, Command.Kind.PUBLISH_MULTI, Command.Kind.HOLD_COMPACT, Command.Kind.RELEASE_COMPACT);
+        return Set.of(
+                Command.Kind.PUBLISH_COMPACT,
+                Command.Kind.PUBLISH_MULTI,
+                Command.Kind.HOLD_COMPACT,
+                Command.Kind.RELEASE_COMPACT);
     }
 
     @Override

@@ -50,20 +50,58 @@ final class IndexBuffer {
     private static final int KEY_BYTES = 20;
     private static final int TOPIC_ID_AT = 12;
 
+    /** The open row of a queue. Runs are appended in place, so that they leave no garbage that outlives a collection. */
     private static final class Queue {
+        private static final byte[] NONE = {};
+
         final int topicId;
         final int queueId;
 
-        /** The open row that readers see. It changes only after the store has the rows that were closed. */
-        volatile @Nullable IndexRow visible;
+        // After the last sequenced entry. The length is 0 if no row is open.
+        long baseOffset;
+        byte[] bytes = NONE;
+        int length;
 
-        /** The open row after the last sequenced entry. */
-        @Nullable
-        IndexRow sequenced;
+        // For readers, guarded by this. These change only after the store has the rows that were closed.
+        private long visibleBaseOffset;
+        private byte[] visibleBytes = NONE;
+        private int visibleLength;
 
         Queue(int topicId, int queueId) {
             this.topicId = topicId;
             this.queueId = queueId;
+        }
+
+        boolean isOpen() {
+            return length > 0;
+        }
+
+        void add(byte[] run) {
+            if (bytes.length - length < run.length) {
+                bytes = Arrays.copyOf(bytes, Math.max(length + run.length, 3 * length));
+            }
+            System.arraycopy(run, 0, bytes, length, run.length);
+            length += run.length;
+        }
+
+        /** Readers may still use the array. */
+        void clear() {
+            bytes = NONE;
+            length = 0;
+        }
+
+        synchronized void publish() {
+            visibleBaseOffset = baseOffset;
+            visibleLength = length;
+            if (visibleBytes != bytes) { // Storing a reference costs the collector a scan of this object.
+                visibleBytes = bytes;
+            }
+        }
+
+        synchronized Optional<IndexRow> visible() {
+            return visibleLength == 0
+                    ? Optional.empty()
+                    : Optional.of(new IndexRow(visibleBaseOffset, Arrays.copyOf(visibleBytes, visibleLength)));
         }
     }
 
@@ -111,22 +149,25 @@ final class IndexBuffer {
             Queue queue = queue(topicId, rest.getInt());
             byte type = rest.get();
             if (type == OPEN) {
-                open(queue, new IndexRow(rest.getLong(), nextRun(rest)));
+                drop(queue);
+                open(queue, rest.getLong(), nextRun(value, rest));
             } else if (type == APPEND) {
-                byte[] run = nextRun(rest);
+                byte[] run = nextRun(value, rest);
                 // Without an open row, the OPEN record was deleted, so the store has the row with this run.
-                IndexRow row = queue.sequenced;
-                set(queue, row == null ? null : row.with(run));
+                if (queue.isOpen()) {
+                    queue.add(run);
+                }
+                changed.add(queue);
             } else if (type == CLOSE) {
-                set(queue, null);
+                drop(queue);
             } else {
                 throw new IllegalStateException("the journal of the queue index has a record of unknown type " + type);
             }
         }
     }
 
-    private static byte[] nextRun(ByteBuffer rest) {
-        byte[] run = new byte[MessageRun.encodedBytes(rest.array(), rest.position())];
+    private static byte[] nextRun(byte[] value, ByteBuffer rest) {
+        byte[] run = new byte[MessageRun.encodedBytes(value, rest.position())];
         rest.get(run);
         return run;
     }
@@ -134,27 +175,27 @@ final class IndexBuffer {
     /** Returns the newest row of the queue if it is open. The store has all earlier rows. */
     Optional<IndexRow> openRow(int topicId, int queueId) {
         Queue queue = queues.get(id(topicId, queueId));
-        return queue == null ? Optional.empty() : Optional.ofNullable(queue.visible);
+        return queue == null ? Optional.empty() : queue.visible();
     }
 
     /** Buffers an encoded run. All runs until the next {@link #endEntry} must belong to one topic. */
     void append(int topicId, int queueId, long baseOffset, byte[] run) {
         Queue queue = queue(topicId, queueId);
-        IndexRow row = queue.sequenced;
-        if (row != null && row.value().length + run.length <= limits.rowBytes) {
+        if (queue.isOpen() && queue.length + run.length <= limits.rowBytes) {
             record(queueId, APPEND, run.length).put(run);
-            set(queue, row.with(run));
+            queue.add(run);
+            changed.add(queue);
         } else {
             write(queue);
             record(queueId, OPEN, run.length).putLong(baseOffset).put(run);
-            open(queue, new IndexRow(baseOffset, run));
+            open(queue, baseOffset, run);
         }
     }
 
     /** Writes the open row of the queue, if there is one, because the entry adds an unbuffered row after it. */
     void close(int topicId, int queueId, long logIndex) {
         Queue queue = queues.get(id(topicId, queueId));
-        if (queue != null && queue.sequenced != null) {
+        if (queue != null && queue.isOpen()) {
             write(queue);
             record(queueId, CLOSE, 0);
             endEntry(topicId, logIndex);
@@ -173,8 +214,7 @@ final class IndexBuffer {
         while (journalBytes > limits.journalBytes || openRows > limits.openRows) {
             JournalRow oldest = journal.remove();
             for (Opened first : oldest.opened) {
-                IndexRow row = first.queue.sequenced;
-                if (row != null && row.baseOffset() == first.baseOffset) {
+                if (first.queue.baseOffset == first.baseOffset) {
                     write(first.queue);
                 }
             }
@@ -186,7 +226,7 @@ final class IndexBuffer {
     void topicDeleted(int topicId) {
         for (Queue queue : queues.values()) {
             if (queue.topicId == topicId) {
-                set(queue, null);
+                drop(queue);
             }
         }
     }
@@ -194,8 +234,8 @@ final class IndexBuffer {
     /** Shows all changes to readers. The store must already have all writes. */
     void publish() {
         for (Queue queue : changed) {
-            queue.visible = queue.sequenced;
-            if (queue.sequenced == null) {
+            queue.publish();
+            if (!queue.isOpen()) {
                 queues.remove(id(queue.topicId, queue.queueId));
             }
         }
@@ -212,22 +252,26 @@ final class IndexBuffer {
         return queue;
     }
 
-    private void open(Queue queue, IndexRow row) {
-        set(queue, row);
-        opened.add(new Opened(queue, row.baseOffset()));
+    private void open(Queue queue, long baseOffset, byte[] run) {
+        queue.baseOffset = baseOffset;
+        queue.add(run);
+        openRows++;
+        changed.add(queue);
+        opened.add(new Opened(queue, baseOffset));
     }
 
+    /** Writes and drops the open row, if there is one. */
     private void write(Queue queue) {
-        IndexRow row = queue.sequenced;
-        if (row != null) {
-            writes.accept(QueueIndex.key(queue.topicId, queue.queueId, row.baseOffset()), row.value());
-            set(queue, null);
+        if (queue.isOpen()) {
+            byte[] key = QueueIndex.key(queue.topicId, queue.queueId, queue.baseOffset);
+            writes.accept(key, Arrays.copyOf(queue.bytes, queue.length));
+            drop(queue);
         }
     }
 
-    private void set(Queue queue, @Nullable IndexRow row) {
-        openRows += (row == null ? 0 : 1) - (queue.sequenced == null ? 0 : 1);
-        queue.sequenced = row;
+    private void drop(Queue queue) {
+        openRows -= queue.isOpen() ? 1 : 0;
+        queue.clear();
         changed.add(queue);
     }
 
@@ -246,7 +290,7 @@ final class IndexBuffer {
 
     /** The odd factor keeps ids distinct, and spreads the hash codes of equal queue ids in different topics. */
     private static Long id(int topicId, int queueId) {
-        return (long) (topicId * 0x9e3779b1) << 32 | queueId;
+        return (topicId * 0x9e3779b1L) << 32 | queueId;
     }
 
     private static byte[] key(long logIndex, int topicId, int queueId) {

@@ -16,13 +16,6 @@ record IndexRow(long baseOffset, byte[] value) {
         return new IndexRow(ByteBuffer.wrap(key).getLong(2 * Integer.BYTES), value);
     }
 
-    /** Returns a copy with one more encoded run at its end. */
-    IndexRow with(byte[] run) {
-        byte[] longer = Arrays.copyOf(value, value.length + run.length);
-        System.arraycopy(run, 0, longer, value.length, run.length);
-        return new IndexRow(baseOffset, longer);
-    }
-
     /** Returns at least one run, in ascending order. */
     List<MessageRun> runs() {
         List<MessageRun> runs = new ArrayList<>();

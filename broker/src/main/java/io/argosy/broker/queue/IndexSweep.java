@@ -25,6 +25,9 @@ final class IndexSweep {
      */
     private static final int SINGLE_KEYS_MAX = 16;
 
+    /** A scan steps over up to this many live keys to reach the next queue, which is cheaper than starting a new scan. */
+    private static final int SKIPPED_KEYS_MAX = 8;
+
     /** The first bytes of a key: topic and queue. */
     private static final int QUEUE_BYTES = 8;
 
@@ -54,12 +57,49 @@ final class IndexSweep {
 
     /** @param store as it was before the batch */
     void run(StateStore store, StateStore.Batch batch) {
-        for (int i = 0; i < LOOKS_PER_RUN && position.isPresent(); i++) {
-            Look look = new Look();
-            store.scan(Family.QUEUE_INDEX, position.get(), BEHIND_ALL, look);
-            look.removeKeys(batch);
-            position = look.next.or(() -> again ? Optional.of(FIRST) : Optional.empty());
-            again &= look.next.isPresent();
+        for (int looksLeft = LOOKS_PER_RUN; looksLeft > 0 && position.isPresent(); ) {
+            Scan scan = new Scan(looksLeft);
+            store.scan(Family.QUEUE_INDEX, position.get(), BEHIND_ALL, scan);
+            scan.earlier.forEach(look -> look.removeKeys(batch));
+            scan.look.removeKeys(batch);
+            looksLeft = scan.looksLeft;
+            position = scan.look.next.or(() -> again ? Optional.of(FIRST) : Optional.empty());
+            again &= scan.look.next.isPresent();
+        }
+    }
+
+    /** Runs consecutive looks in one scan of the store. */
+    private final class Scan implements BiPredicate<byte[], byte[]> {
+
+        private final List<Look> earlier = new ArrayList<>();
+        /** Not counting the current one. */
+        private int looksLeft;
+
+        private Look look = new Look();
+        private boolean lookEnded;
+        private int skipped;
+
+        Scan(int looks) {
+            this.looksLeft = looks - 1;
+        }
+
+        @Override
+        public boolean test(byte[] key, byte[] value) {
+            while (lookEnded || !look.test(key, value)) {
+                lookEnded = true;
+                if (looksLeft == 0) {
+                    return false;
+                }
+                if (Arrays.compareUnsigned(key, look.next.orElseThrow()) < 0) {
+                    return ++skipped <= SKIPPED_KEYS_MAX;
+                }
+                earlier.add(look);
+                look = new Look();
+                looksLeft--;
+                lookEnded = false;
+                skipped = 0;
+            }
+            return true;
         }
     }
 

@@ -142,8 +142,7 @@ public final class QueueReader {
          */
         private void expand(MessageRun run, CompactBatch batch, int batchOrdinal) {
             Optional<Expansion> expansion = topics.stored(batch.topicId())
-                    .flatMap(topic ->
-                            bodies(run, batch).map(bodies -> new Expansion(batch, bodies, topic.name())));
+                    .flatMap(topic -> bodies(run, batch).map(bodies -> new Expansion(batch, bodies, topic.name())));
             for (int i = 0; expansion.isPresent() && i < run.count() && (messages.isEmpty() || bytes < bytesMax); i++) {
                 int ordinal = run.firstOrdinal() + i;
                 ByteBuffer message = expansion.get().message(ordinal - batchOrdinal);

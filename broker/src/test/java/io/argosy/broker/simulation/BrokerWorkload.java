@@ -212,7 +212,9 @@ final class BrokerWorkload implements Workload {
         }
         if (random.nextBoolean()) {
             ByteBuffer compact = compact(operation, payloadBytesMax, random);
-            return operation % 4 == 1 ? multi(operation, CompactBatch.of(compact).topicId()) : compact;
+            return operation % 4 == 1
+                    ? multi(operation, CompactBatch.of(compact).topicId())
+                    : compact;
         }
         ClientHash client = random.nextInt(10) == 0 ? ClientHash.NONE : ClientHash.of("c" + random.nextInt(2));
         ByteString message = Message.newBuilder()

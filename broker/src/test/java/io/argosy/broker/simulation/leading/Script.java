@@ -423,7 +423,9 @@ record Script(
                 boolean inBatch = seed / 20 % 5 == 2 && (half || due > 0) && i % 4 != 0;
                 // In a fifth of those seeds, it also sends normal messages to several queues at once.
                 boolean inMany = seed / 20 % 25 == 2 && !topic.inOrder && !half && due == 0 && i % 4 != 0;
-                for (int of = inBatch || inMany ? 1 + random.nextInt(4) : random.nextInt(5) == 0 ? 3 : 1; of > 0; of--) {
+                for (int of = inBatch || inMany ? 1 + random.nextInt(4) : random.nextInt(5) == 0 ? 3 : 1;
+                        of > 0;
+                        of--) {
                     int fate = random.nextInt(theme.fates);
                     String id = "m" + ++messages + (fate == 0 ? World.FAILS : fate == 1 ? harmful : "");
                     long itsDue = due == 0 ? 0 : due + (of - 1) * 300L; // One entry, several times.

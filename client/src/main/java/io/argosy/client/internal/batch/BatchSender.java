@@ -74,7 +74,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
      */
     private final Set<TopicQueues> readyTopics = new LinkedHashSet<>();
 
-    private final Set<SendBatch> unfinished = new LinkedHashSet<>();
+    private final IntrusiveList<SendBatch> unfinished = new IntrusiveList<>();
     private int idCounter;
 
     /** {@link #moveStranded} will run. */
@@ -208,7 +208,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
             long now = link.nanoTime();
             open = new SendBatch(backlog, bodies.take(), now, now + deliveryNanos, flushing);
             backlog.waiting.add(open);
-            unfinished.add(open);
+            unfinished.add(open.link);
             if (backlog.topic.hasGroupBeside(backlog)) {
                 watch();
             }
@@ -244,17 +244,17 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     protected void linger(QueueBacklog backlog, long nanos) {
         if (backlog.state == Lane.State.IDLE) {
             backlog.state = Lane.State.LINGERING;
-            backlog.topic.lingering.add(backlog);
+            backlog.topic.lingering.add(backlog.link);
             armTimer(backlog.topic, nanos);
         }
     }
 
     @Override
     protected void makeReady(QueueBacklog backlog) {
-        backlog.topic.lingering.remove(backlog);
+        backlog.topic.lingering.remove(backlog.link);
         backlog.state = Lane.State.READY;
         backlog.topic.busy++;
-        backlog.topic.ready.add(backlog);
+        backlog.topic.ready.add(backlog.link);
         readyTopics.add(backlog.topic);
     }
 
@@ -268,7 +268,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         change(() -> {
             topic.timerArmed = false;
             while (!topic.lingering.isEmpty()) {
-                QueueBacklog oldest = topic.lingering.iterator().next();
+                QueueBacklog oldest = topic.lingering.first();
                 long leftNanos = leftNanos(oldest);
                 if (leftNanos > 0) {
                     armTimer(topic, leftNanos);
@@ -296,7 +296,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
 
         synchronized void addStored(Stored batch) {
             if (stored.isEmpty()) {
-                stored = new ArrayList<>();
+                stored = new ArrayList<>(batches.size());
             }
             stored.add(batch);
         }
@@ -331,19 +331,19 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     public Departures.Request next() {
         Request request = new Request();
         TopicQueues topic = readyTopics.iterator().next();
-        QueueBacklog first = topic.ready.iterator().next();
+        QueueBacklog first = topic.ready.first();
         QueueBacklog next = first;
         do {
             SendBatch batch = takeFirst(next);
             request.batches.add(new Leaving(batch, label(next, batch)));
             request.sizeBytes += batch.sizeBytes();
             if (topic.ready.isEmpty() && !topic.lingering.isEmpty()) {
-                QueueBacklog oldest = topic.lingering.iterator().next();
+                QueueBacklog oldest = topic.lingering.first();
                 if (fits(oldest, first, request)) {
                     makeReady(oldest);
                 }
             }
-            next = topic.ready.isEmpty() ? null : topic.ready.iterator().next();
+            next = topic.ready.isEmpty() ? null : topic.ready.first();
         } while (next != null && fits(next, first, request));
         readyTopics.remove(topic);
         if (next != null) {
@@ -363,7 +363,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     }
 
     private SendBatch takeFirst(QueueBacklog backlog) {
-        backlog.topic.ready.remove(backlog);
+        backlog.topic.ready.remove(backlog.link);
         backlog.state = Lane.State.IN_FLIGHT;
         SendBatch batch = backlog.waiting.remove();
         if (backlog.equals(backlog.topic.sticky) && backlog.waiting.isEmpty()) {
@@ -473,7 +473,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
      */
     private void finish(Request request, SendBatch batch, boolean untouched) {
         arrived(request, batch);
-        unfinished.remove(batch);
+        unfinished.remove(batch.link);
         if (untouched) {
             bodies.giveBack(batch.messages.array());
         }
@@ -567,13 +567,12 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     @Override
     protected List<SendBatch> takeWaiting(Predicate<SendBatch> meant) {
         List<SendBatch> taken = new ArrayList<>(0);
-        for (var batches = unfinished.iterator(); batches.hasNext(); ) {
-            SendBatch batch = batches.next();
+        for (SendBatch batch : unfinished) {
             if (!meant.test(batch)) {
                 break; // The others are younger.
             }
             if (batch.backlog.waiting.remove(batch)) {
-                batches.remove();
+                unfinished.remove(batch.link);
                 restIfEmpty(batch.backlog);
                 taken.add(batch);
             }
@@ -587,12 +586,12 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         }
         if (backlog.state == Lane.State.READY) {
             backlog.topic.busy--;
-            backlog.topic.ready.remove(backlog);
+            backlog.topic.ready.remove(backlog.link);
             if (backlog.topic.ready.isEmpty()) {
                 readyTopics.remove(backlog.topic);
             }
         }
-        backlog.topic.lingering.remove(backlog);
+        backlog.topic.lingering.remove(backlog.link);
         backlog.state = Lane.State.IDLE;
     }
 

@@ -12,6 +12,8 @@ final class QueueBacklog extends Lane<SendBatch> {
     final TopicQueues topic;
     final Queue queue;
     final QueueRef ref;
+    /** In the ready or in the lingering backlogs of its topic. */
+    final IntrusiveList.Link<QueueBacklog> link = new IntrusiveList.Link<>(this);
     /** Of the batch that left last. */
     long sequence;
     /** Messages that were given to this backlog, for an even spread. */

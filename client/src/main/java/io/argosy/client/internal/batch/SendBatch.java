@@ -26,14 +26,19 @@ final class SendBatch extends Sent {
     /** More than what the batch's format puts around a body. */
     private static final int FRAME_BYTES = 8;
 
+    private static final @Nullable SendListener[] NO_LISTENERS = new SendListener[0];
+
     /** Another one once it has moved. */
     QueueBacklog backlog;
+
+    /** In the unfinished batches of its sender. */
+    final IntrusiveList.Link<SendBatch> link = new IntrusiveList.Link<>(this);
 
     final long createdNanos;
     final CompactBatchBuilder messages;
 
     /** By ordinal; null for messages without a listener. Shorter than the batch if the last messages have none. */
-    private @Nullable SendListener[] listeners = new SendListener[0];
+    private @Nullable SendListener[] listeners = NO_LISTENERS;
 
     /** A caller waits for everything that was accepted so far: the batch leaves without waiting for more messages. */
     boolean hurries;

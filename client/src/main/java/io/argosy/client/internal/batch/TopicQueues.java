@@ -10,7 +10,6 @@ import io.argosy.client.internal.send.Lane;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,10 +33,10 @@ public final class TopicQueues {
     private Route learned;
 
     /** Backlogs in state READY, oldest first. */
-    final Set<QueueBacklog> ready = new LinkedHashSet<>();
+    final IntrusiveList<QueueBacklog> ready = new IntrusiveList<>();
 
     /** Backlogs in state LINGERING, oldest first. */
-    final Set<QueueBacklog> lingering = new LinkedHashSet<>();
+    final IntrusiveList<QueueBacklog> lingering = new IntrusiveList<>();
     /** Where messages that do not care go, until what is there leaves. */
     @Nullable
     QueueBacklog sticky;
