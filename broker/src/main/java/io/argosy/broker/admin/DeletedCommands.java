@@ -1,6 +1,6 @@
 package io.argosy.broker.admin;
 
-import io.argosy.broker.command.DeletedTopic;
+import io.argosy.broker.command.ResolveDeletion;
 import io.argosy.broker.command.SpreadTopic.Reader;
 import io.argosy.broker.command.Undo;
 import io.argosy.broker.group.GroupViews.GroupView;
@@ -141,7 +141,7 @@ final class DeletedCommands {
             UndeleteResponse.Builder answer = withTransactions(request.getId());
             long now = clock.millis();
             call.change(
-                    new DeletedTopic(
+                    ResolveDeletion.ofTopic(
                             now,
                             request.getId(),
                             step(request),
@@ -236,7 +236,7 @@ final class DeletedCommands {
             return;
         }
         call.change(
-                DeletedTopic.gone(clock.millis(), request.getId(), topic.get().deletedUntilMillis()),
+                ResolveDeletion.purgeTopic(clock.millis(), request.getId(), topic.get().deletedUntilMillis()),
                 Undo.Result.class,
                 result -> DeleteTopicResponse.newBuilder()
                         .setStatus(result == Undo.Result.DONE ? AdminAnswers.OK : missing(TOPIC, request.getName()))

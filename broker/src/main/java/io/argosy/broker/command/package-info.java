@@ -39,8 +39,7 @@
  * name                         2 + n
  * </pre>
  *
- * DELETED_TOPIC ({@link io.argosy.broker.command.DeletedTopic}) and DELETED_GROUP ({@link
- * io.argosy.broker.command.DeletedGroup}), from feature level 9 on:
+ * DELETED_TOPIC and DELETED_GROUP ({@link io.argosy.broker.command.ResolveDeletion}), from feature level 9 on:
  *
  * <pre>
  * id                   10          4

@@ -2,7 +2,7 @@ package io.argosy.broker.consume;
 
 import com.google.protobuf.Parser;
 import io.argosy.broker.command.Command;
-import io.argosy.broker.command.DeletedGroup;
+import io.argosy.broker.command.ResolveDeletion;
 import io.argosy.broker.command.Undo;
 import io.argosy.broker.filter.Filter;
 import io.argosy.broker.group.AppliedProgress;
@@ -466,7 +466,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         long now = parts.clock().millis();
         exchange(
                 name,
-                nonce -> new DeletedGroup(now, groupId, step, now + Undo.DELETION.toMillis(), nonce, name),
+                nonce -> ResolveDeletion.ofGroup(now, groupId, step, now + Undo.DELETION.toMillis(), nonce, name),
                 answer);
     }
 

@@ -3,11 +3,11 @@ package io.argosy.broker.group;
 import io.argosy.broker.command.ChangeTime;
 import io.argosy.broker.command.Command;
 import io.argosy.broker.command.ConfigureGroup;
-import io.argosy.broker.command.DeletedGroup;
 import io.argosy.broker.command.GroupSettings;
 import io.argosy.broker.command.KeepFilters;
 import io.argosy.broker.command.KeptFilter;
 import io.argosy.broker.command.Release;
+import io.argosy.broker.command.ResolveDeletion;
 import io.argosy.broker.command.SpreadTopic.Reader;
 import io.argosy.broker.command.Undo;
 import io.argosy.broker.group.ConsumeCommand.QueueChange;
@@ -167,7 +167,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         switch (Command.kindOf(payload)) {
             case DELETE_GROUP -> delete(DeleteGroup.decode(payload));
             case DELETED_GROUP -> {
-                return afterDeletion(DeletedGroup.decode(payload), entryTimeMillis);
+                return afterDeletion(ResolveDeletion.decode(payload), entryTimeMillis);
             }
             case FORGET_TOPIC -> forget(ForgetTopic.decode(payload));
             case CONFIGURE_GROUP -> configure(ConfigureGroup.decode(payload), entryTimeMillis);
@@ -377,11 +377,11 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         unwritten.add(group);
     }
 
-    private synchronized Undo.Result afterDeletion(DeletedGroup command, long entryTimeMillis) {
-        Group group = hidden.get(command.groupId());
+    private synchronized Undo.Result afterDeletion(ResolveDeletion command, long entryTimeMillis) {
+        Group group = hidden.get(command.id());
         Group other = groups.get(command.name());
         if (group == null) {
-            return other != null && other.stored.groupId() == command.groupId()
+            return other != null && other.stored.groupId() == command.id()
                     ? Undo.Result.DONE
                     : Undo.Result.MISSING;
         }
@@ -402,11 +402,11 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
             settings = settings.changedAt(ChangeTime.ofReplacement(
                     settings.changedMillis(), settings(command.name()).changedMillis(), entryTimeMillis));
             delete(new DeleteGroup(
-                    command.timestampMillis(), command.name(), command.handlesFrom(), command.untilMillis()));
+                    command.timestampMillis(), command.name(), command.stamp(), command.untilMillis()));
         }
         move(
                 group,
-                new StoredGroup(command.name(), old.groupId(), old.createdMillis(), command.handlesFrom(), settings));
+                new StoredGroup(command.name(), old.groupId(), old.createdMillis(), command.stamp(), settings));
         groups.put(command.name(), group);
         group.changes++;
         settingsChanges++;

@@ -1,8 +1,7 @@
 package io.argosy.broker.retention;
 
 import io.argosy.broker.command.Command;
-import io.argosy.broker.command.DeletedGroup;
-import io.argosy.broker.command.DeletedTopic;
+import io.argosy.broker.command.ResolveDeletion;
 import io.argosy.broker.leader.Proposals;
 import io.argosy.broker.replicated.ReplicatedState;
 import java.time.InstantSource;
@@ -48,12 +47,12 @@ public final class DeletionsDue {
                 .takeWhile(topic -> topic.deletedUntilMillis() <= now)
                 .limit(ENDS_MAX)
                 .forEach(topic -> end(
-                        "topic", topic.name(), DeletedTopic.gone(now, topic.topicId(), topic.deletedUntilMillis())));
+                        "topic", topic.name(), ResolveDeletion.purgeTopic(now, topic.topicId(), topic.deletedUntilMillis())));
         state.progress().deleted().stream()
                 .filter(group -> group.untilMillis() <= now)
                 .limit(ENDS_MAX)
                 .forEach(group -> end(
-                        "consumer group", group.name(), DeletedGroup.gone(now, group.groupId(), group.untilMillis())));
+                        "consumer group", group.name(), ResolveDeletion.purgeGroup(now, group.groupId(), group.untilMillis())));
     }
 
     /** What fails is tried again with the next look. */

@@ -6,8 +6,8 @@ import io.argosy.broker.command.ConfigureBrokerGroup;
 import io.argosy.broker.command.ConfigureTopic;
 import io.argosy.broker.command.CreateTopic;
 import io.argosy.broker.command.DeleteTopic;
-import io.argosy.broker.command.DeletedTopic;
 import io.argosy.broker.command.OldRetention;
+import io.argosy.broker.command.ResolveDeletion;
 import io.argosy.broker.command.SpreadTopic;
 import io.argosy.broker.command.Stage;
 import io.argosy.broker.command.TopicPermission;
@@ -289,7 +289,7 @@ public final class TopicTable implements Topics, CommandApplier {
     public Object sequence(Entry entry, ByteBuffer payload, long entryTimeMillis) {
         Command.Kind kind = Command.kindOf(payload);
         if (kind == Command.Kind.DELETED_TOPIC) {
-            return afterDeletion(DeletedTopic.decode(payload), entryTimeMillis);
+            return afterDeletion(ResolveDeletion.decode(payload), entryTimeMillis);
         }
         if (kind == Command.Kind.CREATE_TOPIC) {
             return SpreadTopic.isIn(payload)
@@ -475,8 +475,8 @@ public final class TopicTable implements Topics, CommandApplier {
         }
     }
 
-    private Undo.Result afterDeletion(DeletedTopic command, long entryTimeMillis) {
-        TopicView topic = topicOrNull(command.topicId());
+    private Undo.Result afterDeletion(ResolveDeletion command, long entryTimeMillis) {
+        TopicView topic = topicOrNull(command.id());
         if (topic == null || !topic.isDeleted()) {
             return topic != null && topic.name().equals(command.name()) ? Undo.Result.DONE : Undo.Result.MISSING;
         }
@@ -490,7 +490,7 @@ public final class TopicTable implements Topics, CommandApplier {
         return Undo.Result.DONE;
     }
 
-    private Undo.Result bringBack(TopicView topic, DeletedTopic command, long entryTimeMillis) {
+    private Undo.Result bringBack(TopicView topic, ResolveDeletion command, long entryTimeMillis) {
         TopicView other = byName.get(command.name());
         if (other != null && command.step() == Undo.Step.BACK) {
             return Undo.Result.NAME_TAKEN;
@@ -499,7 +499,7 @@ public final class TopicTable implements Topics, CommandApplier {
         long changedMillis = topic.changedMillis();
         if (command.step() == Undo.Step.REPLACE) {
             changedMillis = ChangeTime.ofReplacement(
-                    changedMillis, other == null ? 0 : other.changedMillis(), command.changedMillis());
+                    changedMillis, other == null ? 0 : other.changedMillis(), command.stamp());
             delete(new DeleteTopic(command.timestampMillis(), command.name(), command.untilMillis()));
         }
         boolean renamed = !topic.name().equals(command.name());

@@ -10,8 +10,6 @@ import io.argosy.broker.command.ConfigureGroup;
 import io.argosy.broker.command.ConfigureTopic;
 import io.argosy.broker.command.CreateTopic;
 import io.argosy.broker.command.DeleteTopic;
-import io.argosy.broker.command.DeletedGroup;
-import io.argosy.broker.command.DeletedTopic;
 import io.argosy.broker.command.GroupSettings;
 import io.argosy.broker.command.Hold;
 import io.argosy.broker.command.HoldCompact;
@@ -21,6 +19,7 @@ import io.argosy.broker.command.PublishBatch.ClientHash;
 import io.argosy.broker.command.RaiseLevel;
 import io.argosy.broker.command.Release;
 import io.argosy.broker.command.ReleaseCompact;
+import io.argosy.broker.command.ResolveDeletion;
 import io.argosy.broker.command.Stage;
 import io.argosy.broker.command.TopicSettings;
 import io.argosy.broker.command.TrimLog;
@@ -128,11 +127,11 @@ final class UndoTest {
     }
 
     private Result topic(int id, Step step, String name) {
-        return leader.commit(new DeletedTopic(NOW, id, step, UNTIL, NOW, name), Result.class);
+        return leader.commit(ResolveDeletion.ofTopic(NOW, id, step, UNTIL, NOW, name), Result.class);
     }
 
     private Result group(int id, Step step, String name) {
-        return leader.commit(new DeletedGroup(NOW, id, step, UNTIL, 90, name), Result.class);
+        return leader.commit(ResolveDeletion.ofGroup(NOW, id, step, UNTIL, 90, name), Result.class);
     }
 
     private int rows(Family... families) {
@@ -587,7 +586,7 @@ final class UndoTest {
         other.commit(new DeleteTopic(NOW, "orders", UNTIL));
 
         topic(ORDERS, Step.REPLACE, "orders");
-        other.commit(new DeletedTopic(NOW + 5, ORDERS, Step.REPLACE, UNTIL, NOW, "orders"));
+        other.commit(ResolveDeletion.ofTopic(NOW + 5, ORDERS, Step.REPLACE, UNTIL, NOW, "orders"));
 
         TopicSettings longer = leader.topics.topic("orders").orElseThrow().shared();
         TopicSettings shorter = other.topics.topic("orders").orElseThrow().shared();
@@ -598,13 +597,13 @@ final class UndoTest {
     void commandsComeBackFromTheirBytesAndThoseForGoodAreOfTheFirstLayout() {
         DeleteTopic topic = new DeleteTopic(3, "Grüße", UNTIL);
         DeleteGroup group = new DeleteGroup(3, "Grüße", 7, UNTIL);
-        DeletedTopic topicBack = new DeletedTopic(3, 4, Step.REPLACE, UNTIL, 7, "Grüße");
-        DeletedGroup groupBack = new DeletedGroup(3, 4, Step.REPLACE, UNTIL, 7, "Grüße");
+        ResolveDeletion topicBack = ResolveDeletion.ofTopic(3, 4, Step.REPLACE, UNTIL, 7, "Grüße");
+        ResolveDeletion groupBack = ResolveDeletion.ofGroup(3, 4, Step.REPLACE, UNTIL, 7, "Grüße");
 
         assertThat(DeleteTopic.decode(topic.encode())).isEqualTo(topic);
         assertThat(DeleteGroup.decode(group.encode())).isEqualTo(group);
-        assertThat(DeletedTopic.decode(topicBack.encode())).isEqualTo(topicBack);
-        assertThat(DeletedGroup.decode(groupBack.encode())).isEqualTo(groupBack);
+        assertThat(ResolveDeletion.decode(topicBack.encode())).isEqualTo(topicBack);
+        assertThat(ResolveDeletion.decode(groupBack.encode())).isEqualTo(groupBack);
         assertThat(Command.versionOf(new DeleteTopic(3, "t").encode())).isOne();
         assertThat(Command.versionOf(new DeleteGroup(3, "g", 7).encode())).isOne();
     }

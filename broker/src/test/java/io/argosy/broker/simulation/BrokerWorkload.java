@@ -6,8 +6,6 @@ import io.argosy.broker.command.ConfigureGroup;
 import io.argosy.broker.command.ConfigureTopic;
 import io.argosy.broker.command.CreateTopic;
 import io.argosy.broker.command.DeleteTopic;
-import io.argosy.broker.command.DeletedGroup;
-import io.argosy.broker.command.DeletedTopic;
 import io.argosy.broker.command.Forget;
 import io.argosy.broker.command.GroupSettings;
 import io.argosy.broker.command.Hold;
@@ -20,6 +18,7 @@ import io.argosy.broker.command.PublishMulti;
 import io.argosy.broker.command.RaiseLevel;
 import io.argosy.broker.command.Release;
 import io.argosy.broker.command.ReleaseCompact;
+import io.argosy.broker.command.ResolveDeletion;
 import io.argosy.broker.command.SpreadTopic;
 import io.argosy.broker.command.TopicPermission;
 import io.argosy.broker.command.TopicSettings;
@@ -236,7 +235,7 @@ final class BrokerWorkload implements Workload {
         Undo.Step step = steps.get(random.nextInt(steps.size()));
         long untilMillis = 1L + random.nextInt(DAY_ENDS - 1);
         return random.nextInt(3) > 0
-                ? new DeletedTopic(
+                ? ResolveDeletion.ofTopic(
                                 operation,
                                 1 + random.nextInt(10),
                                 step,
@@ -244,7 +243,7 @@ final class BrokerWorkload implements Workload {
                                 changedMillis(operation),
                                 "topic" + random.nextInt(TOPICS))
                         .encode()
-                : new DeletedGroup(
+                : ResolveDeletion.ofGroup(
                                 operation, 1 + random.nextInt(6), step, untilMillis, operation, "g" + random.nextInt(3))
                         .encode();
     }

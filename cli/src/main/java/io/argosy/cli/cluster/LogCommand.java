@@ -7,8 +7,6 @@ import io.argosy.broker.command.ConfigureGroup;
 import io.argosy.broker.command.ConfigureTopic;
 import io.argosy.broker.command.CreateTopic;
 import io.argosy.broker.command.DeleteTopic;
-import io.argosy.broker.command.DeletedGroup;
-import io.argosy.broker.command.DeletedTopic;
 import io.argosy.broker.command.Forget;
 import io.argosy.broker.command.Hold;
 import io.argosy.broker.command.HoldCompact;
@@ -22,6 +20,7 @@ import io.argosy.broker.command.RaiseLevel;
 import io.argosy.broker.command.Release;
 import io.argosy.broker.command.ReleaseCompact;
 import io.argosy.broker.command.ReplaceSettings;
+import io.argosy.broker.command.ResolveDeletion;
 import io.argosy.broker.command.SettingsVersion;
 import io.argosy.broker.command.SpreadTopic;
 import io.argosy.broker.command.TrimLog;
@@ -223,16 +222,16 @@ public final class LogCommand extends CommandGroup {
                     yield text + topic.name() + (topic.untilMillis() == 0 ? "" : " restorable for 24 hours");
                 }
                 case DELETED_TOPIC -> {
-                    DeletedTopic after = DeletedTopic.decode(payload);
-                    body.put("topicId", after.topicId())
+                    ResolveDeletion after = ResolveDeletion.decode(payload);
+                    body.put("topicId", after.id())
                             .put("step", after.step().name());
-                    yield text + "topic=" + after.topicId() + " " + after.step() + " " + after.name();
+                    yield text + "topic=" + after.id() + " " + after.step() + " " + after.name();
                 }
                 case DELETED_GROUP -> {
-                    DeletedGroup after = DeletedGroup.decode(payload);
-                    body.put("groupId", after.groupId())
+                    ResolveDeletion after = ResolveDeletion.decode(payload);
+                    body.put("groupId", after.id())
                             .put("step", after.step().name());
-                    yield text + "group=" + after.groupId() + " " + after.step() + " " + after.name();
+                    yield text + "group=" + after.id() + " " + after.step() + " " + after.name();
                 }
                 case TRIM_LOG -> {
                     TrimLog trim = TrimLog.decode(payload);

@@ -219,10 +219,10 @@ final class SharedSettings {
                     table.getStamp().getClusterId(), part.group.name(), (one, other) -> one + ", " + other));
         }
         if (clusters.size() > 1) {
-            throw CommandFailure.refused("these broker groups have conflicting users and permissions: "
-                    + String.join(" | ", clusters.values())
-                    + ". Choose the broker group whose users and permissions you want to keep, and run 'argosy"
-                    + " cluster home GROUP --replace'");
+            throw CommandFailure.refused("these broker groups have conflicting users and permissions: ("
+                    + String.join(") and (", clusters.values())
+                    + "). Their users were set up separately and cannot be merged. To keep the users of broker"
+                    + " group GROUP and discard the others, run 'argosy cluster home GROUP --replace'");
         }
         return parts.stream()
                 .flatMap(part -> part.table.stream())

@@ -6,10 +6,10 @@ import io.argosy.broker.command.ConfigureGroup;
 import io.argosy.broker.command.ConfigureTopic;
 import io.argosy.broker.command.CreateTopic;
 import io.argosy.broker.command.DeleteTopic;
-import io.argosy.broker.command.DeletedTopic;
 import io.argosy.broker.command.GroupSettings;
 import io.argosy.broker.command.OldRetention;
 import io.argosy.broker.command.RaiseLevel;
+import io.argosy.broker.command.ResolveDeletion;
 import io.argosy.broker.command.TopicSettings;
 import io.argosy.broker.command.TopicType;
 import io.argosy.broker.command.TrimLog;
@@ -557,7 +557,7 @@ final class World {
 
     private void undelete(TopicView topic) {
         operate(
-                now -> new DeletedTopic(now, topic.topicId(), Undo.Step.BACK, 0, 0, topic.name()),
+                now -> ResolveDeletion.ofTopic(now, topic.topicId(), Undo.Step.BACK, 0, 0, topic.name()),
                 index -> lookAtReturn(topic, index));
     }
 
