@@ -284,8 +284,11 @@ final class ClientPlaneServerTest {
         ListenableFuture<SendMessageResponse> taken = client.future().sendMessage(ToyClient.send("m1"));
         await().until(() -> group.store.stalled.size() == 1);
 
+        group.replica(1).timers.freeze();
         group.cutOff(1);
         ListenableFuture<SendMessageResponse> held = client.future().sendMessage(ToyClient.send("m2"));
+        awaitHeld(1);
+        group.replica(1).timers.pass(ClientListener.PATIENCE_OF_LAST_LEADER);
 
         // Only a call that was held to the end would be told to wait before it is repeated.
         assertThat(held.get().getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);

@@ -72,7 +72,7 @@ final class ToyReplica {
     final ClientRights rights = new ClientRights(SECRET, InstantSource.system());
     final ClientPlaneServer plane;
     private final ToyStore store;
-    private final ScheduledTimers timers;
+    final FreezableTimers timers;
     private final int peerPort;
     private Server peerServer;
     private volatile Mood mood = Mood.SERVE;
@@ -84,7 +84,7 @@ final class ToyReplica {
             throws IOException {
         this.id = id;
         this.store = store;
-        this.timers = new ScheduledTimers("toy-timers-" + id);
+        this.timers = new FreezableTimers("toy-timers-" + id);
         SecureRandom random = new SecureRandom();
         Map<ReplicaId, InetSocketAddress> others = new HashMap<>(peers);
         peerPort = Objects.requireNonNull(others.remove(new ReplicaId(id))).getPort();
