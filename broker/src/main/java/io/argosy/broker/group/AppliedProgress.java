@@ -777,7 +777,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
                 passedUnread += progress.unread(progress.firstUnread(), advanced.offset(), nowMillis);
             } else if (change instanceof ProgressChange.PullCommitted committed
                     && progress.pullOffset().isPresent()
-                    && !progress.opened()) {
+                    && progress.followsCommits()) {
                 long first = ends.minOffset(key.topicId(), key.queueId());
                 passedUnread += progress.unread(progress.firstUnread(), Math.min(first, committed.offset()), nowMillis);
             }

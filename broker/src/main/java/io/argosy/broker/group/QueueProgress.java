@@ -106,9 +106,17 @@ public final class QueueProgress {
                 : OptionalLong.empty();
     }
 
+    /**
+     * Returns whether committed offsets, and not acknowledgements, show how far the group has read. A queue can be
+     * opened although only pull consumers read it: by an offset reset, or by push consumers that have been replaced.
+     */
+    public boolean followsCommits() {
+        return !opened || (leases.isEmpty() && pullOffset > base());
+    }
+
     /** Everything below is acknowledged or skipped, or committed by a consumer that pulls. */
     long firstUnread() {
-        if (!opened) {
+        if (followsCommits()) {
             return Math.max(base(), pullOffset);
         }
         long first = base();

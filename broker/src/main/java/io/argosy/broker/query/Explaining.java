@@ -155,7 +155,7 @@ public final class Explaining {
     private static boolean isOver(QueueProgress queue, long offset) {
         return queue.isAcked(offset)
                 || queue.lease(offset).filter(Lease::isSkipped).isPresent()
-                || (!queue.opened() && queue.pullOffset().orElse(0) > offset);
+                || (queue.followsCommits() && queue.pullOffset().orElse(0) > offset);
     }
 
     /** The filters of the group if none of them wants the message; nothing if one does, or none is known. */

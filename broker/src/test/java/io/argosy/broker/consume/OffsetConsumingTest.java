@@ -12,6 +12,7 @@ import io.argosy.broker.command.GroupSettings.Pause;
 import io.argosy.broker.command.GroupSettings.Start;
 import io.argosy.broker.consume.Consuming.Move;
 import io.argosy.broker.consume.ConsumingFixture.Sink;
+import io.argosy.broker.group.GroupViews.QueueView;
 import io.argosy.broker.leader.LeaderCall;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.GetOffsetRequest;
@@ -27,6 +28,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Where pull and remoting consumers start and continue after an operator has changed their group or topic. */
@@ -273,6 +275,38 @@ class OffsetConsumingTest {
         leader.loop.settle();
 
         assertThat(committed(protocol, 0)).hasValue(3);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PULL, SEEK", "PULL, SKIP", "REMOTING, SEEK", "REMOTING, SKIP"})
+    void theLagFollowsTheCommitsAfterAResetBeforeTheFirstRead(Protocol protocol, Move move) {
+        leader.publish(0, 4);
+        leader.consuming.seek("g", ConsumingFixture.TOPIC_ID, move, Map.of(0, 1L), outcome -> {});
+        leader.loop.settle();
+        assertThat(lag()).isEqualTo(3);
+
+        commit(protocol, 0, 3);
+
+        assertThat(lag()).isEqualTo(1);
+    }
+
+    @Test
+    void theLagFollowsTheCommitsOfPullConsumersThatReplacedSimpleConsumers() {
+        leader.publish(0, 1);
+        String handle = leader.call("simple", ConsumingFixture.receive("g")).handle(0);
+        leader.publish(0, 3);
+        commit(Protocol.PULL, 0, 3);
+        assertThat(lag()).as("while a message is in flight").isEqualTo(4);
+
+        assertThat(leader.acked("g", handle)).isEqualTo(Code.OK);
+
+        assertThat(lag()).isEqualTo(1);
+    }
+
+    private long lag() {
+        return leader.applied.group("g").orElseThrow().queues().stream()
+                .mapToLong(QueueView::lag)
+                .sum();
     }
 
     @Test
