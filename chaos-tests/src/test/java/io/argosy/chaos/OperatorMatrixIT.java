@@ -42,13 +42,11 @@ class OperatorMatrixIT {
         }
     }
 
-    /** What {@code mqadmin} does is independent of the consumer's version. */
+    /** Leaves out the consumers that do not use the remoting client library. */
     @Test
-    void remotingClientsOfVersion5BehaveAlike() throws Exception {
+    void everyCommandTakesEffectOnRemotingClientsOfVersion5OrIsRejected() throws Exception {
         try (OperatorMatrix matrix = new OperatorMatrix(cluster, "v5", "5.3.3")) {
-            assertThat(matrix.failures(
-                            EnumSet.range(Command.SEEK, Command.DELETE_GROUP),
-                            EnumSet.range(Kind.REMOTING_PUSH, Kind.LITE_PULL)))
+            assertThat(matrix.failures(EnumSet.allOf(Command.class), EnumSet.range(Kind.REMOTING_PUSH, Kind.LITE_PULL)))
                     .isEmpty();
         }
     }
