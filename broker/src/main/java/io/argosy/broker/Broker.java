@@ -114,6 +114,11 @@ public final class Broker implements AutoCloseable {
     }
 
     /** What the state and its consumer groups look like, for operators. */
+    /** For tests. */
+    Leading leading() {
+        return leading;
+    }
+
     private static void measure(Replica replica, Leading leading) {
         BrokerMetrics metrics = replica.metrics;
         ReplicatedState state = replica.state;

@@ -243,6 +243,7 @@ final class ConsumerGroupCommands {
             return;
         }
         parts.leading().remotingGroups().forget(name, anyTopic -> true);
+        parts.leading().offsetConsumers().groupDeleted(name);
         long untilMillis = call.deletedUntil(request.getForGood(), clock.millis());
         parts.leading()
                 .consuming()
@@ -264,7 +265,14 @@ final class ConsumerGroupCommands {
                     "consumer group " + name + " has connected consumers: " + String.join(", ", clients)
                             + "; stop them first. A killed consumer is considered connected for 2 minutes");
         }
-        return !clients.isEmpty();
+        return !clients.isEmpty() || refusesAfterFailover(parts, name, call);
+    }
+
+    /** Rejects the call if the group may have consumers that this leader does not know yet; false if it knows all. */
+    private static boolean refusesAfterFailover(AdminParts parts, String name, OperatorCall<?> call) {
+        Optional<String> problem = parts.leading().offsetConsumers().failoverProblem(name);
+        problem.ifPresent(why -> call.refuse(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, why));
+        return problem.isPresent();
     }
 
     void forgetTopic(ForgetTopicRequest request, OperatorCall<ForgetTopicResponse> call) {
@@ -296,6 +304,9 @@ final class ConsumerGroupCommands {
                     AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
                     "consumer group " + group + " is still reading topic " + topic
                             + ": stop its consumers first. A killed consumer is considered connected for up to 2 minutes");
+            return;
+        }
+        if (refusesAfterFailover(parts, group, call)) {
             return;
         }
         log.info("removing a topic from a consumer group group={} topic={}", group, topic);

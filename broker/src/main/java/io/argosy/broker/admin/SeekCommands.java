@@ -34,7 +34,9 @@ record SeekCommands(AdminParts parts) {
             problem.ifPresent(call::end);
             return;
         }
-        SeekGroupResponse.Builder response = SeekGroupResponse.newBuilder().setStatus(AdminAnswers.OK);
+        SeekGroupResponse.Builder response = SeekGroupResponse.newBuilder()
+                .setStatus(AdminAnswers.OK)
+                .setConsumersUnknown(parts.leading().offsetConsumers().areUnknown(request.getGroup(), topic.get()));
         Map<Integer, Long> offsets = new HashMap<>();
         Map<Integer, QueueView> progress = progress(request.getGroup(), topic.get());
         for (int queueId = 0; queueId < topic.get().queueCount(); queueId++) {

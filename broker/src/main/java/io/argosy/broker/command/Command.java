@@ -57,7 +57,9 @@ public interface Command {
         /** A compact batch whose messages come into their queue later. */
         HOLD_COMPACT(25),
         /** Small compact batches for several queues of one topic. */
-        PUBLISH_MULTI(26);
+        PUBLISH_MULTI(26),
+        /** Changes the facts about pull and remoting consumers that the next leader needs. */
+        RECORD_CONSUMERS(27);
 
         private final byte code;
 

@@ -191,6 +191,13 @@
  * filters                            each: last used (8; 0: dropped), 1 if it is a condition (1), expression (2 + n)
  * </pre>
  *
+ * RECORD_CONSUMERS ({@link io.argosy.broker.command.RecordConsumers}), from feature level 14 on:
+ *
+ * <pre>
+ * count                10          2
+ * changes                            each: owner (2 + n), digest (16), value (8; 0 deletes the record)
+ * </pre>
+ *
  * PUBLISH_COMPACT is laid out in {@code io.argosy.wire.batch}; CONSUME, DELETE_GROUP and FORGET_TOPIC are laid out in
  * {@code io.argosy.broker.group}.
  */

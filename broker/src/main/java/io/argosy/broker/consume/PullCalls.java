@@ -109,8 +109,10 @@ final class PullCalls {
 
     /** Returns whether the offset belongs to a deleted topic of the same name. */
     private boolean isStaleCommit(CallContext context, UpdateOffsetRequest request, QueueRef queue) {
-        ReadPositions.Reader reader = consuming.positions().reader(context, topicOf(queue), queue.queueId());
-        return reader.isStaleCommit(request.getOffset(), isClassic(request.getUnknownFields()));
+        return consuming
+                .positions()
+                .reader(context, topicOf(queue), queue.queueId(), isClassic(request.getUnknownFields()))
+                .isStaleCommit(request.getOffset());
     }
 
     /** Replaces a stale commit: the group has read nothing of the new topic, unless it has an offset there. */
@@ -139,7 +141,7 @@ final class PullCalls {
         TopicView topic = topicOf(queue);
         boolean classic = isClassic(request.getUnknownFields());
         if (classic) {
-            consuming.positions().reader(context, topic, queue.queueId()).forget();
+            consuming.positions().reader(context, topic, queue.queueId(), true).forget();
         }
         confirmed(
                 sink,
@@ -353,7 +355,7 @@ final class PullCalls {
             this.requested = from;
             boolean consumes = classic || !request.getLongPollingTimeout().equals(Duration.getDefaultInstance());
             this.reader = consumes && !ResourceNames.isToolGroup(group)
-                    ? Optional.of(consuming.positions().reader(context, topic, queueId))
+                    ? Optional.of(consuming.positions().reader(context, topic, queueId, classic))
                     : Optional.empty();
             this.messagesMax = Requests.batchSize(request.getBatchSize(), context);
             this.pollUntilNanos = Requests.pollUntilNanos(

@@ -7,21 +7,25 @@ import java.util.Optional;
 
 /**
  * Detects consumers whose offset belongs to a deleted topic of the same name. Requests carry only the topic's name, so
- * this replica remembers in which topic ID each client last read a queue, and at which offsets. See docs/adr/0035.
- * Thread-safe.
+ * this replica remembers in which topic ID each client last read a queue, and at which offsets. For remoting consumers,
+ * the topic ID is also replicated, so that the next leader knows it. See docs/adr/0035. Thread-safe.
  */
 public final class ReadPositions {
 
-    /** About 140 bytes each. */
+    /** About 150 bytes each. */
     private static final int POSITIONS_MAX = 50_000;
+
+    /** Added to the topic ID in a consumer record while the client may still commit an offset of a deleted topic. */
+    private static final long REDIRECTED = 1L << 32;
 
     /**
      * The client continues at an offset from {@code requested} to {@code next}, depending on whether the response
      * reached it.
      *
      * @param deletedOffset where the client was in the deleted topic; 0 once it has read as far in this one
+     * @param term in which a remoting consumer read; it may have read on under another leader since
      */
-    private record Position(int topicId, long requested, long next, long deletedOffset) {
+    private record Position(int topicId, long requested, long next, long deletedOffset, long term) {
 
         boolean contains(long offset) {
             return requested <= offset && offset <= next;
@@ -29,12 +33,24 @@ public final class ReadPositions {
     }
 
     private final RecentEntries<Position> positions = new RecentEntries<>(POSITIONS_MAX);
+    private volatile Optional<ConsumerRecorder> recorder = Optional.empty();
 
+    /** Replicates the topic IDs of remoting consumers through the argument from now on. */
+    public void replicateWith(ConsumerRecorder consumers) {
+        recorder = Optional.of(consumers);
+    }
+
+    /** Returns the reader of a pull consumer, which any replica may serve. */
     public Reader reader(Caller caller, TopicView topic, int queueId) {
+        return reader(caller, topic, queueId, false);
+    }
+
+    Reader reader(Caller caller, TopicView topic, int queueId, boolean remoting) {
         return new Reader(
                 RecentEntries.keyOfUser(
                         caller.identity().user(), caller.clientId(), topic.name(), Integer.toString(queueId)),
-                topic.topicId());
+                topic.topicId(),
+                remoting);
     }
 
     /** Returns the error text for a request with an offset of the deleted topic. */
@@ -48,29 +64,30 @@ public final class ReadPositions {
 
         private final RecentEntries.Key key;
         private final int topicId;
+        private final boolean remoting;
+        private final Optional<ConsumerRecorder> records;
+        private final long term;
 
-        private Reader(RecentEntries.Key key, int topicId) {
+        private Reader(RecentEntries.Key key, int topicId, boolean remoting) {
             this.key = key;
             this.topicId = topicId;
+            this.remoting = remoting;
+            this.records = recorder.filter(consumers -> remoting && consumers.isReplicated());
+            this.term = records.map(ConsumerRecorder::term).orElse(0L);
         }
 
         /** Returns whether the client stopped reading a deleted topic of the same name at this offset. */
         public boolean isOfDeletedTopic(long offset) {
-            return positions
-                    .get(key)
-                    .filter(last -> last.topicId != topicId && last.contains(offset))
+            return last().filter(last -> last.topicId != topicId && last.contains(offset))
                     .isPresent();
         }
 
         /**
-         * Returns whether a commit refers to the deleted topic. Commits trail reads.
-         *
-         * @param remoting a lite pull consumer repeats its old commit until it polls a message of the new topic
+         * Returns whether a commit refers to the deleted topic. Commits trail reads, and a lite pull consumer repeats
+         * its old commit until it polls a message of the new topic.
          */
-        boolean isStaleCommit(long offset, boolean remoting) {
-            return positions
-                    .get(key)
-                    .filter(last -> last.topicId != topicId
+        boolean isStaleCommit(long offset) {
+            return last().filter(last -> last.topicId != topicId
                             ? offset <= last.next
                             : remoting && last.next < offset && offset <= last.deletedOffset)
                     .isPresent();
@@ -78,16 +95,34 @@ public final class ReadPositions {
 
         /** Records a request and the offset at which its response tells the client to continue. */
         public void read(long requested, long next) {
-            Optional<Position> last = positions.get(key);
-            long deletedOffset = last.map(known -> known.topicId == topicId ? known.deletedOffset : known.next)
+            long deletedOffset = last().map(known -> known.topicId == topicId ? known.deletedOffset : known.next)
                     .filter(offset -> offset > next)
                     .orElse(0L);
-            positions.put(key, new Position(topicId, requested, next, deletedOffset));
+            positions.put(key, new Position(topicId, requested, next, deletedOffset, term));
+            records.ifPresent(consumers -> consumers.put(key, deletedOffset == 0 ? topicId : topicId + REDIRECTED));
         }
 
         /** The client discards its offset and starts at the committed one. */
         void forget() {
             positions.remove(key);
+            records.ifPresent(consumers -> consumers.put(key, 0));
+        }
+
+        private Optional<Position> last() {
+            Optional<Position> local = positions.get(key);
+            if (local.filter(position -> position.term == term).isPresent()) {
+                return local;
+            }
+            long recorded = records.map(consumers -> consumers.get(key)).orElse(0L);
+            return recorded == 0 ? local : Optional.of(ofRecord(recorded));
+        }
+
+        /** A record has no offsets, so any offset may be the client's position in the deleted topic. */
+        private Position ofRecord(long recorded) {
+            int recordedId = (int) recorded;
+            return recordedId == topicId
+                    ? new Position(topicId, 0, 0, recorded >= REDIRECTED ? Long.MAX_VALUE : 0, term)
+                    : new Position(recordedId, 0, Long.MAX_VALUE, 0, term);
         }
     }
 }

@@ -84,7 +84,10 @@ public enum Feature {
     OFFSET_IDS_WITH_TOPIC(13, "offset message IDs that name their topic"),
 
     /** One log entry holds the small batches of many queues, and one row of the queue index holds several batches. */
-    MULTI_QUEUE_ENTRIES(14, "log entries with batches for many queues");
+    MULTI_QUEUE_ENTRIES(14, "log entries with batches for many queues"),
+
+    /** The log records broadcast groups, groups with connected pull consumers, and the topics that clients read. */
+    CONSUMER_RECORDS(14, "facts about pull and remoting consumers that survive a failover");
 
     /** Of the first format, which brought no feature. */
     public static final int LEVEL_FIRST = 1;

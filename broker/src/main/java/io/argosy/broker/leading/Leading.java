@@ -2,6 +2,7 @@ package io.argosy.broker.leading;
 
 import io.argosy.broker.classic.Members;
 import io.argosy.broker.classic.RemotingGroups;
+import io.argosy.broker.consume.ConsumerRecorder;
 import io.argosy.broker.consume.Consuming;
 import io.argosy.broker.consume.Consuming.Move;
 import io.argosy.broker.consume.GroupExpiry;
@@ -98,6 +99,7 @@ public final class Leading {
     private final TopicUse uses;
     private final Consuming consuming;
     private final Members members;
+    private final ConsumerRecorder consumerRecorder;
     private final OffsetConsumers offsetConsumers;
     private final DeletedUnread deletedUnread;
     private final WaitingBodies bodies;
@@ -158,7 +160,19 @@ public final class Leading {
         members = new Members(uses, leadership, parts.timers);
         consuming.leaveTo(members::reads);
         consuming.track(members.published());
-        offsetConsumers = new OffsetConsumers(clients, state.progress());
+        consumerRecorder = new ConsumerRecorder(
+                state.consumers(),
+                proposals,
+                leadership,
+                () -> state.features().isOn(Feature.CONSUMER_RECORDS),
+                parts.loops.workers(),
+                clock);
+        consuming.positions().replicateWith(consumerRecorder);
+        offsetConsumers = new OffsetConsumers(
+                clients,
+                members.published(),
+                state.progress(),
+                new RecordedGroups(consumerRecorder, state.progress()::groups, parts.nanoClock));
         consuming.sharesWithOtherGroups(parts.elsewhere::places);
         groupExpiry = new GroupExpiry(
                 parts.groupExpiry,
@@ -259,6 +273,10 @@ public final class Leading {
         upgrade.rise().check(featureLevel);
         groupExpiry.check();
         deletionsDue.check();
+        if (leadership.view().self()) {
+            offsetConsumers.record();
+            consumerRecorder.flush();
+        }
     }
 
     /** As {@link DueMessages#deliverWhatIsDue}; after {@link #begin}. */
@@ -316,6 +334,10 @@ public final class Leading {
     /** The consumer groups that have remoting consumers now. */
     public RemotingGroups remotingGroups() {
         return members.published();
+    }
+
+    public ConsumerRecorder consumerRecorder() {
+        return consumerRecorder;
     }
 
     public OffsetConsumers offsetConsumers() {

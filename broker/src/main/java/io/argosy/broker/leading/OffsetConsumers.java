@@ -1,5 +1,6 @@
 package io.argosy.broker.leading;
 
+import io.argosy.broker.classic.RemotingGroups;
 import io.argosy.broker.group.AppliedProgress;
 import io.argosy.broker.group.QueueProgress;
 import io.argosy.broker.leader.RecentEntries;
@@ -7,7 +8,9 @@ import io.argosy.broker.session.ClientRegistry;
 import io.argosy.broker.session.SeenClient;
 import io.argosy.broker.topic.TopicView;
 import io.argosy.proto.v1.ConsumerMode;
+import io.argosy.proto.v2.ClientType;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,10 +24,12 @@ import java.util.Set;
 public final class OffsetConsumers {
 
     private static final int CLIENTS_MAX = 50_000;
-    private static final int GROUPS_MAX = 10_000;
 
     /** Client IDs in one error message. */
     private static final int NAMED_MAX = 3;
+
+    private static final String NO_LONGER_BROADCASTS =
+            ". If the consumer group no longer broadcasts, start one of its new consumers first";
 
     /** Of a remoting consumer. Only a push consumer follows an offset reset while it runs. */
     private enum Kind {
@@ -34,29 +39,62 @@ public final class OffsetConsumers {
     }
 
     private final ClientRegistry clients;
+    private final RemotingGroups remoting;
     private final AppliedProgress applied;
+    private final RecordedGroups recorded;
 
     /** By consumer group and client ID. */
     private final RecentEntries<Kind> kinds = new RecentEntries<>(CLIENTS_MAX);
 
-    /** Whether a consumer group's most recent remoting consumer broadcasts. Kept after that consumer has stopped. */
-    private final RecentEntries<Boolean> lastBroadcasts = new RecentEntries<>(GROUPS_MAX);
-
-    OffsetConsumers(ClientRegistry clients, AppliedProgress applied) {
+    OffsetConsumers(
+            ClientRegistry clients, RemotingGroups remoting, AppliedProgress applied, RecordedGroups recorded) {
         this.clients = clients;
+        this.remoting = remoting;
         this.applied = applied;
+        this.recorded = recorded;
     }
 
     void remotingConsumerSeen(String group, String clientId, ConsumerMode mode) {
         Kind kind = mode.getBroadcasting() ? Kind.BROADCAST : mode.getPulling() ? Kind.PULL : Kind.PUSH;
         kinds.put(RecentEntries.key(group, clientId), kind);
-        lastBroadcasts.put(RecentEntries.key(group), kind == Kind.BROADCAST);
+        recorded.setBroadcasts(group, kind == Kind.BROADCAST);
+        recorded.connected(group);
+    }
+
+    /** Updates the records of the consumer groups from the clients that are connected now. */
+    void record() {
+        Set<String> remotingGroups = remoting.names();
+        Set<String> byOffset = new HashSet<>(remotingGroups);
+        byOffset.addAll(clients.groupsWith((type, program) -> type == ClientType.PULL_CONSUMER));
+        recorded.onlyConnected(byOffset);
+        clients.groupsWith((type, program) -> type != ClientType.PULL_CONSUMER || program.isArgosy()).stream()
+                .filter(group -> !remotingGroups.contains(group))
+                .forEach(group -> recorded.setBroadcasts(group, false));
+    }
+
+    /** A consumer group of the same name may have another type of consumers. */
+    public void groupDeleted(String group) {
+        recorded.setBroadcasts(group, false);
+    }
+
+    /** Returns whether the group has neither consumers nor offsets in the topic, so that it may be a broadcast group. */
+    public boolean areUnknown(String group, TopicView topic) {
+        return !applied.hasBegun(group, topic.topicId())
+                && clients.clientsOf(group).isEmpty();
+    }
+
+    /** Returns why the group may have running consumers that this leader does not know; empty if it knows all. */
+    public Optional<String> failoverProblem(String group) {
+        return recorded.reconnectTimeLeft(group)
+                .map(left -> "the leader has just changed, and pull or RocketMQ remoting consumers of group " + group
+                        + " may still be reconnecting: run this command again in " + (left.toSeconds() + 1)
+                        + " seconds");
     }
 
     /** Returns why an offset reset would not move the group's consumers; empty if it would. */
     public Optional<String> seekProblem(String group, TopicView topic) {
         Set<String> connected = connected(group, topic, applied.hasBegun(group, topic.topicId()));
-        if (broadcasts(group, topic, connected)) {
+        if (broadcasts(group, connected)) {
             return Optional.of(broadcastProblem(group));
         }
         List<String> pulling = clients.list("", Integer.MAX_VALUE, group).stream()
@@ -65,7 +103,7 @@ public final class OffsetConsumers {
                 .limit(NAMED_MAX)
                 .toList();
         return pulling.isEmpty()
-                ? Optional.empty()
+                ? failoverProblem(group)
                 : Optional.of("pull consumers of group " + group + " are connected (" + String.join(", ", pulling)
                         + ") and would overwrite the new offsets: stop them, run this command again and restart them,"
                         + " or call seek() in the application. A killed consumer is considered connected for up to 2"
@@ -75,11 +113,11 @@ public final class OffsetConsumers {
     /** Returns why the group would still receive a message that is moved to its dead-letter queue; empty if not. */
     public Optional<String> moveProblem(String group, TopicView topic, int queueId, long offset) {
         Set<String> connected = connected(group, topic, false);
-        if (broadcasts(group, topic, connected)) {
+        if (broadcasts(group, connected)) {
             return Optional.of(broadcastProblem(group));
         }
         if (connected.isEmpty() && !commitsOffsets(group, topic, queueId)) {
-            return Optional.empty();
+            return failoverProblem(group);
         }
         return Optional.of("consumer group " + group + " has pull or RocketMQ remoting consumers, which would still"
                 + " receive the message. To skip it and all earlier messages of its queue, run 'argosy group seek "
@@ -88,15 +126,16 @@ public final class OffsetConsumers {
 
     /** Returns why the group's consumers would ignore its starting position; empty if they would not. */
     public Optional<String> startProblem(String group) {
-        return lastBroadcast(group)
+        return recorded.broadcasts(group)
                 ? Optional.of("consumer group " + group + " has broadcast consumers, which ignore --from: call"
-                        + " setConsumeFromWhere() in the application")
+                        + " setConsumeFromWhere() in the application" + NO_LONGER_BROADCASTS)
                 : Optional.empty();
     }
 
     private static String broadcastProblem(String group) {
         return "consumer group " + group + " has broadcast consumers, which store their offsets locally: stop each"
-                + " consumer, edit or delete its offsets.json under ~/.rocketmq_offsets, and restart it";
+                + " consumer, edit or delete its offsets.json under ~/.rocketmq_offsets, and restart it"
+                + NO_LONGER_BROADCASTS;
     }
 
     /** @param includeUndeclared also consumers that assign queues themselves and may not report their topics */
@@ -105,14 +144,10 @@ public final class OffsetConsumers {
                 .getOrDefault(group, Collections.emptySortedSet());
     }
 
-    private boolean broadcasts(String group, TopicView topic, Set<String> connected) {
+    private boolean broadcasts(String group, Set<String> connected) {
         return connected.isEmpty()
-                ? lastBroadcast(group) && !applied.hasBegun(group, topic.topicId())
+                ? recorded.broadcasts(group)
                 : connected.stream().anyMatch(client -> kind(group, client) == Kind.BROADCAST);
-    }
-
-    private boolean lastBroadcast(String group) {
-        return lastBroadcasts.get(RecentEntries.key(group)).orElse(false);
     }
 
     private boolean pulls(SeenClient client) {
@@ -128,8 +163,6 @@ public final class OffsetConsumers {
         Map<Integer, QueueProgress> queues = applied.copyOf(group, topic.topicId());
         QueueProgress queue = queues.get(queueId);
         return (!queues.isEmpty() && queues.values().stream().noneMatch(QueueProgress::opened))
-                || (queue != null
-                        && queue.leases().isEmpty()
-                        && queue.pullOffset().orElse(0) > queue.base());
+                || (queue != null && queue.followsCommits() && queue.pullOffset().orElse(0) > queue.base());
     }
 }

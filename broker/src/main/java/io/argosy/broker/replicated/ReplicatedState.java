@@ -4,6 +4,7 @@ import io.argosy.broker.audit.ChangeLog;
 import io.argosy.broker.feature.Feature;
 import io.argosy.broker.feature.FeatureLevel;
 import io.argosy.broker.group.AppliedProgress;
+import io.argosy.broker.group.ConsumerRecords;
 import io.argosy.broker.queue.CompactApplier;
 import io.argosy.broker.queue.PublishApplier;
 import io.argosy.broker.queue.QueueIndex;
@@ -27,7 +28,8 @@ public record ReplicatedState(
         ReleaseApplier released,
         WaitingMessages waiting,
         SharedSettings settings,
-        ChangeLog changes) {
+        ChangeLog changes,
+        ConsumerRecords consumers) {
 
     /** Loads what the store holds. */
     public static ReplicatedState of(StateStore store) {
@@ -50,10 +52,11 @@ public record ReplicatedState(
         ReleaseApplier released = new ReleaseApplier(topics, queues, progress, waiting, published, features);
         SharedSettings settings = new SharedSettings(store);
         ChangeLog changes = new ChangeLog(store);
+        ConsumerRecords consumers = new ConsumerRecords(store);
         BrokerStateMachine machine = new BrokerStateMachine(
                 store,
-                List.of(features, topics, queues, published, compact, progress, released, waiting, settings, changes));
+                List.of(features, topics, queues, published, compact, progress, released, waiting, settings, changes, consumers));
         return new ReplicatedState(
-                machine, features, topics, queues, published, compact, progress, released, waiting, settings, changes);
+                machine, features, topics, queues, published, compact, progress, released, waiting, settings, changes, consumers);
     }
 }

@@ -34,6 +34,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -564,6 +565,17 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
             }
         });
         return counts;
+    }
+
+    /** Returns the consumer groups that have a living client whose type and program match. */
+    public Set<String> groupsWith(BiPredicate<ClientType, ClientProgram> matches) {
+        Set<String> groups = new HashSet<>();
+        for (Client client : clients.values()) {
+            if (!client.group.isEmpty() && matches.test(client.type, client.program) && lives(client)) {
+                groups.add(client.group);
+            }
+        }
+        return groups;
     }
 
     /** What living clients read, by group; on the leader those of all replicas. */

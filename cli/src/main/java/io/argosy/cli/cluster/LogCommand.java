@@ -17,6 +17,7 @@ import io.argosy.broker.command.NoteChange;
 import io.argosy.broker.command.PublishBatch;
 import io.argosy.broker.command.PublishMulti;
 import io.argosy.broker.command.RaiseLevel;
+import io.argosy.broker.command.RecordConsumers;
 import io.argosy.broker.command.Release;
 import io.argosy.broker.command.ReleaseCompact;
 import io.argosy.broker.command.ReplaceSettings;
@@ -318,6 +319,8 @@ public final class LogCommand extends CommandGroup {
                     body.put("consumerGroup", group);
                     yield text + group;
                 }
+                case RECORD_CONSUMERS ->
+                    text + RecordConsumers.decode(payload).changes().size() + " consumer records";
                 case FORGET_TOPIC -> {
                     ForgetTopic forget = ForgetTopic.decode(payload);
                     body.put("consumerGroup", forget.group()).put("topicId", forget.topicId());

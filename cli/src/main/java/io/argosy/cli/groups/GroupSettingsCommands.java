@@ -83,6 +83,9 @@ final class GroupSettingsCommands {
             if (request.hasAttempts() || request.hasDelays() || request.hasIfAllFail()) {
                 warnIfAttemptsEndBeforeBackoff(settings);
             }
+            if (request.hasStartsAtEnd()) {
+                common.say("note: --from has no effect on RocketMQ broadcast consumers, which use setConsumeFromWhere()");
+            }
             ObjectNode body = SETTINGS.into(
                     Output.object().put("name", name).put("brokerGroup", EachBrokerGroup.names(done)), settings);
             common.tell("ConsumerGroup", body, "group " + name + System.lineSeparator() + text(settings));

@@ -14,6 +14,7 @@ import io.argosy.cli.output.Output;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.proto.v1.SeekGroupResponse;
 import io.argosy.proto.v1.SoughtQueue;
 import java.time.Duration;
 import java.time.Instant;
@@ -94,12 +95,15 @@ final class SeekCommands {
 
         @Override
         protected final void run(AdminClient admin, EachBrokerGroup each) {
-            List<Part<List<SoughtQueue>>> parts = each.change(
-                    admin,
-                    places(admin, each),
-                    where -> admin.ask(where, stub -> stub.seekGroup(request)).getQueuesList());
+            List<Part<SeekGroupResponse>> parts =
+                    each.change(admin, places(admin, each), where -> admin.ask(where, stub -> stub.seekGroup(request)));
+            if (parts.stream().allMatch(part -> part.answer().getConsumersUnknown())) {
+                common.say("note: the broker has not seen consumer group " + group + " read " + topic + ". If its"
+                        + " consumers are RocketMQ broadcast consumers, this command has no effect on them: edit or"
+                        + " delete their offsets.json under ~/.rocketmq_offsets instead");
+            }
             List<Row> queues = EachBrokerGroup.rows(
-                    parts, sought -> sought, (queue, where) -> new Row(queue, where, parts.size() > 1));
+                    parts, SeekGroupResponse::getQueuesList, (queue, where) -> new Row(queue, where, parts.size() > 1));
             long again = queues.stream().mapToLong(row -> row.queue.getAgain()).sum();
             long skipped =
                     queues.stream().mapToLong(row -> row.queue.getSkipped()).sum();

@@ -1,0 +1,285 @@
+package io.argosy.broker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.BuryMessageRequest;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.DeleteGroupRequest;
+import io.argosy.proto.v1.DeleteTopicRequest;
+import io.argosy.proto.v1.ForgetTopicRequest;
+import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.proto.v1.SeekGroupResponse;
+import io.argosy.proto.v1.TransferLeadershipRequest;
+import io.argosy.wire.classic.FrameClient;
+import io.argosy.wire.classic.FrameClient.Reply;
+import io.argosy.wire.classic.FrameClient.Stored;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Operator commands on remoting consumers that only the previous leader has seen. All tests share one failover. */
+@Timeout(120)
+class OperatorFailoverTest {
+
+    private static final int SEND = 10;
+    private static final int PULL = 11;
+    private static final int COMMITTED = 14;
+    private static final int COMMIT = 15;
+    private static final int HEARTBEAT = 34;
+    private static final int UNREGISTER = 35;
+    private static final int RETRY_AT_OFFSET = 20;
+    private static final int OFFSET_MOVED = 21;
+
+    @TempDir
+    private static Path folder;
+
+    private static final List<FrameClient> connections = new ArrayList<>();
+    private static LocalCluster cluster;
+    private static AdminGrpc.AdminBlockingStub admin;
+    private static int port;
+    private static int messageIds;
+
+    private static Consumer push;
+    private static Consumer broadcast;
+    private static Consumer redirected;
+    private static Consumer restarted;
+    private static Consumer untouched;
+
+    /** Its consumer group and its topic, which has one queue, have the same name. */
+    private record Consumer(String name, FrameClient connection) {
+
+        /** Creates the topic with two messages and the consumer group, connects, and reads both messages. */
+        static Consumer start(String name, String model) throws IOException {
+            Consumer consumer = new Consumer(name, new FrameClient(port, "app", "secret"));
+            connections.add(consumer.connection);
+            consumer.createTopic("old0", "old1");
+            done(admin.configureGroup(ConfigureGroupRequest.newBuilder()
+                            .setName(name)
+                            .setCreate(true)
+                            .build())
+                    .getStatus());
+            ok(consumer.connection.request(HEARTBEAT, Map.of(), """
+                    {"clientID":"%s","consumerDataSet":[{"groupName":"%s","messageModel":"%s",
+                    "subscriptionDataSet":[{"topic":"%s","subString":"*"}]}]}""".formatted(name, name, model, name)));
+            assertThat(consumer.bodiesFrom(0)).hasSize(2);
+            return consumer;
+        }
+
+        void createTopic(String... bodies) throws IOException {
+            done(admin.createTopic(CreateTopicRequest.newBuilder()
+                            .setName(name)
+                            .setQueueCount(1)
+                            .build())
+                    .getStatus());
+            for (String body : bodies) {
+                String properties = FrameClient.properties(Map.of("UNIQ_KEY", "id-" + ++messageIds));
+                ok(connection.request(
+                        SEND,
+                        Map.of("producerGroup", "p", "topic", name, "queueId", "0", "properties", properties),
+                        body));
+            }
+        }
+
+        /** The consumer's offset, 2, is valid in the new topic too. */
+        void recreateTopic() throws IOException {
+            done(admin.deleteTopic(DeleteTopicRequest.newBuilder()
+                            .setName(name)
+                            .setForGood(true)
+                            .build())
+                    .getStatus());
+            createTopic("new0", "new1", "new2");
+        }
+
+        Reply pull(long offset, int messagesMax) throws IOException {
+            return request(
+                    PULL, Map.of("queueOffset", Long.toString(offset), "maxMsgNums", Integer.toString(messagesMax)));
+        }
+
+        List<String> bodiesFrom(long offset) throws IOException {
+            return ok(pull(offset, 32)).messages().stream().map(Stored::body).toList();
+        }
+
+        void commit(long offset) throws IOException {
+            ok(request(COMMIT, Map.of("commitOffset", Long.toString(offset))));
+        }
+
+        String committed() throws IOException {
+            return ok(request(COMMITTED, Map.of())).field("offset");
+        }
+
+        void stop() throws IOException {
+            ok(request(UNREGISTER, Map.of("clientID", name)));
+        }
+
+        private Reply request(int code, Map<String, String> fields) throws IOException {
+            Map<String, String> all = new HashMap<>(Map.of("consumerGroup", name, "topic", name, "queueId", "0"));
+            all.putAll(fields);
+            return connection.request(code, all, "");
+        }
+    }
+
+    @BeforeAll
+    static void failOver() throws Exception {
+        cluster = LocalCluster.start(folder, 3);
+        int first = cluster.awaitLeader();
+        int second = first % 3 + 1;
+        admin = cluster.admin(first).withDeadline(null);
+        port = cluster.config(first).listen().client().port();
+
+        Consumer.start("stopped-broadcast", "BROADCASTING").stop();
+        Consumer unseen = Consumer.start("unseen", "CLUSTERING");
+        unseen.commit(2);
+        push = Consumer.start("push", "CLUSTERING");
+        broadcast = Consumer.start("broadcast", "BROADCASTING");
+        redirected = Consumer.start("redirected", "CLUSTERING");
+        restarted = Consumer.start("restarted", "CLUSTERING");
+        untouched = Consumer.start("untouched", "BROADCASTING");
+        for (Consumer consumer : List.of(push, broadcast, redirected, restarted)) {
+            consumer.recreateTopic();
+        }
+        assertThat(redirected.pull(2, 1).code()).isEqualTo(OFFSET_MOVED);
+        ok(redirected.pull(0, 1));
+        redirected.commit(1);
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> cluster.broker(first).leading().consumerRecorder().isIdle());
+
+        done(admin.transferLeadership(
+                        TransferLeadershipRequest.newBuilder().setToId(second).build())
+                .getStatus());
+        assertThat(cluster.awaitLeader()).isEqualTo(second);
+        admin = cluster.admin(second).withDeadline(null);
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        for (FrameClient connection : connections) {
+            connection.close();
+        }
+        cluster.close();
+    }
+
+    @Test
+    void aConsumerOfARecreatedTopicContinuesAtItsFirstMessageAndCannotCommitItsOldOffset() throws IOException {
+        push.commit(2);
+        Reply stale = push.pull(2, 32);
+
+        assertThat(stale.code()).isEqualTo(OFFSET_MOVED);
+        assertThat(stale.field("nextBeginOffset")).isEqualTo("0");
+        assertThat(push.committed()).isEqualTo("0");
+        assertThat(push.bodiesFrom(0)).containsExactly("new0", "new1", "new2");
+    }
+
+    @Test
+    void aBroadcastConsumerOfARecreatedTopicContinuesAtItsFirstMessage() throws IOException {
+        Reply stale = broadcast.pull(2, 32);
+
+        assertThat(stale.code()).isEqualTo(RETRY_AT_OFFSET);
+        assertThat(stale.field("nextBeginOffset")).isEqualTo("0");
+        assertThat(broadcast.bodiesFrom(0)).containsExactly("new0", "new1", "new2");
+        assertThat(broadcast.bodiesFrom(2)).containsExactly("new2");
+    }
+
+    @Test
+    void aConsumerThatThePreviousLeaderRedirectedContinuesButCannotCommitItsOldOffset() throws IOException {
+        redirected.commit(2);
+
+        assertThat(redirected.bodiesFrom(1)).containsExactly("new1", "new2");
+        assertThat(redirected.committed()).isEqualTo("1");
+    }
+
+    @Test
+    void consumersWithoutAnOffsetOfADeletedTopicReadWhereTheyAsk() throws IOException {
+        assertThat(restarted.committed()).isEqualTo("0");
+
+        assertThat(restarted.bodiesFrom(2)).containsExactly("new2");
+        assertThat(untouched.bodiesFrom(1)).containsExactly("old1");
+    }
+
+    @Test
+    void commandsThatRunningConsumersWouldOverwriteAreRejectedUntilTheLeaderKnowsThem() {
+        rejected(seek("unseen", "unseen").getStatus(), "run this command again in");
+        rejected(
+                admin.buryMessage(BuryMessageRequest.newBuilder()
+                                .setGroup("unseen")
+                                .setTopic("untouched")
+                                .build())
+                        .getStatus(),
+                "run this command again in");
+        // These two have another reason once the leader has seen the consumer.
+        rejected(
+                admin.forgetTopic(ForgetTopicRequest.newBuilder()
+                                .setGroup("unseen")
+                                .setTopic("unseen")
+                                .build())
+                        .getStatus(),
+                "consumers");
+        rejected(
+                admin.deleteGroup(DeleteGroupRequest.newBuilder()
+                                .setName("unseen")
+                                .build())
+                        .getStatus(),
+                "consumers");
+    }
+
+    @Test
+    void aStoppedBroadcastGroupRejectsASeekAndAStartingPosition() {
+        rejected(seek("stopped-broadcast", "stopped-broadcast").getStatus(), "offsets.json");
+        rejected(
+                admin.configureGroup(ConfigureGroupRequest.newBuilder()
+                                .setName("stopped-broadcast")
+                                .setStartsAtEnd(true)
+                                .build())
+                        .getStatus(),
+                "setConsumeFromWhere");
+    }
+
+    @Test
+    void aSeekOfAGroupThatNeverHadConsumersSucceedsAtOnceAndSaysThatTheirTypeIsUnknown() {
+        done(admin.configureGroup(ConfigureGroupRequest.newBuilder()
+                        .setName("new")
+                        .setCreate(true)
+                        .build())
+                .getStatus());
+
+        SeekGroupResponse response = seek("new", "untouched");
+
+        done(response.getStatus());
+        assertThat(response.getConsumersUnknown()).isTrue();
+    }
+
+    private static SeekGroupResponse seek(String group, String topic) {
+        return admin.seekGroup(SeekGroupRequest.newBuilder()
+                .setGroup(group)
+                .setTopic(topic)
+                .setEarliest(true)
+                .build());
+    }
+
+    private static void rejected(AdminStatus status, String alternative) {
+        assertThat(status.getCode()).isEqualTo(AdminCode.ADMIN_CODE_FAILED_PRECONDITION);
+        assertThat(status.getMessage()).contains(alternative);
+    }
+
+    private static void done(AdminStatus status) {
+        assertThat(status.getCode()).as(status.getMessage()).isEqualTo(AdminCode.ADMIN_CODE_OK);
+    }
+
+    private static Reply ok(Reply reply) {
+        assertThat(reply.code()).as(reply.remark()).isZero();
+        return reply;
+    }
+}

@@ -1,0 +1,121 @@
+package io.argosy.broker.leading;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.SingleNodeRaft;
+import io.argosy.broker.consume.ConsumerRecorder;
+import io.argosy.broker.leader.Leadership;
+import io.argosy.broker.leader.Proposals;
+import io.argosy.broker.replicated.ReplicatedState;
+import io.argosy.broker.session.ClientRegistry;
+import io.argosy.broker.state.InMemoryStateStore;
+import io.argosy.raft.ProposeResult;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class RecordedGroupsTest implements Leadership {
+
+    private final ReplicatedState state = ReplicatedState.of(new InMemoryStateStore());
+    private final SingleNodeRaft raft = new SingleNodeRaft(state.machine());
+    private long term = 1;
+    private long nowNanos;
+    private boolean featureOn = true;
+
+    private final ConsumerRecorder recorder = new ConsumerRecorder(
+            state.consumers(),
+            new Proposals(raft, state.machine()::result),
+            this,
+            () -> featureOn,
+            Runnable::run,
+            InstantSource.fixed(Instant.EPOCH));
+    private final RecordedGroups groups = new RecordedGroups(recorder, () -> List.of("g"), () -> nowNanos);
+
+    @Override
+    public View view() {
+        return new View(term, Optional.empty(), true);
+    }
+
+    @Override
+    public void onChange(Runnable listener) {}
+
+    private void pass(Duration time) {
+        nowNanos += time.toNanos();
+    }
+
+    @Test
+    void onlyANewLeaderWaitsForConnectedConsumersAndOnlyOnce() {
+        groups.onlyConnected(Set.of("g"));
+        assertThat(groups.reconnectTimeLeft("g")).isEmpty();
+
+        term++;
+        groups.onlyConnected(Set.of());
+        pass(Duration.ofSeconds(5));
+        groups.onlyConnected(Set.of());
+        assertThat(groups.reconnectTimeLeft("g")).contains(ClientRegistry.GRACE.minusSeconds(5));
+        pass(ClientRegistry.GRACE);
+        assertThat(groups.reconnectTimeLeft("g")).isEmpty();
+
+        groups.onlyConnected(Set.of());
+        term++;
+        assertThat(groups.reconnectTimeLeft("g")).isEmpty();
+    }
+
+    @Test
+    void theFirstConsumerThatReconnectsDoesNotEndTheWait() {
+        groups.connected("g");
+        term++;
+
+        groups.connected("g");
+
+        assertThat(groups.reconnectTimeLeft("g")).isPresent();
+    }
+
+    @Test
+    void aNewLeaderDoesNotWaitForConsumersThatHadStopped() {
+        groups.connected("g");
+        groups.onlyConnected(Set.of());
+
+        term++;
+
+        assertThat(groups.reconnectTimeLeft("g")).isEmpty();
+    }
+
+    @Test
+    void anUnchangedRecordWritesNoEntry() {
+        groups.setBroadcasts("g", true);
+
+        groups.setBroadcasts("g", true);
+        groups.setBroadcasts("other", false);
+
+        assertThat(raft.entries()).hasSize(1);
+    }
+
+    @Test
+    void aChangeThatTheLogRejectedIsProposedAgain() {
+        raft.refuseWith(new ProposeResult.Busy("disk full"));
+        groups.setBroadcasts("g", true);
+        raft.refuseNothing();
+
+        recorder.flush();
+
+        term++;
+        assertThat(groups.broadcasts("g")).isTrue();
+    }
+
+    @Test
+    void belowTheFeatureLevelARecordLastsForTheTermAndWritesNoEntry() {
+        featureOn = false;
+
+        groups.setBroadcasts("g", true);
+
+        assertThat(groups.broadcasts("g")).isTrue();
+        assertThat(raft.entries()).isEmpty();
+        term++;
+        assertThat(groups.broadcasts("g")).isFalse();
+    }
+}
