@@ -3,6 +3,8 @@ package io.argosy.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ConsumeResult;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
@@ -141,6 +143,7 @@ class OperatorFailoverTest {
         port = cluster.config(first).listen().client().port();
 
         Consumer.start("stopped-broadcast", "BROADCASTING").stop();
+        Consumer.start("former-broadcast", "BROADCASTING").stop();
         Consumer unseen = Consumer.start("unseen", "CLUSTERING");
         unseen.commit(2);
         push = Consumer.start("push", "CLUSTERING");
@@ -238,13 +241,21 @@ class OperatorFailoverTest {
     @Test
     void aStoppedBroadcastGroupRejectsASeekAndAStartingPosition() {
         rejected(seek("stopped-broadcast", "stopped-broadcast").getStatus(), "offsets.json");
-        rejected(
-                admin.configureGroup(ConfigureGroupRequest.newBuilder()
-                                .setName("stopped-broadcast")
-                                .setStartsAtEnd(true)
-                                .build())
-                        .getStatus(),
-                "setConsumeFromWhere");
+        rejected(startAtLatest("stopped-broadcast"), "setConsumeFromWhere");
+    }
+
+    @Test
+    void aConsumerOfAnotherTypeEndsTheRejectionsOfABroadcastGroup() {
+        rejected(startAtLatest("former-broadcast"), "start one of its new consumers");
+
+        try (ArgosyClient client = cluster.client()) {
+            client.pushConsumer("former-broadcast")
+                    .subscribe("former-broadcast")
+                    .listener(message -> ConsumeResult.SUCCESS)
+                    .build();
+
+            await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> done(startAtLatest("former-broadcast")));
+        }
     }
 
     @Test
@@ -259,6 +270,14 @@ class OperatorFailoverTest {
 
         done(response.getStatus());
         assertThat(response.getConsumersUnknown()).isTrue();
+    }
+
+    private static AdminStatus startAtLatest(String group) {
+        return admin.configureGroup(ConfigureGroupRequest.newBuilder()
+                        .setName(group)
+                        .setStartsAtEnd(true)
+                        .build())
+                .getStatus();
     }
 
     private static SeekGroupResponse seek(String group, String topic) {

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The guards and warnings of undelete, topic delete and the retry settings. */
+/** The guards and warnings of undelete, topic delete, seek and the retry settings. */
 final class OperatorWarningsTest extends GrowingCluster {
 
     @Test
@@ -42,6 +42,14 @@ final class OperatorWarningsTest extends GrowingCluster {
         done("g1", "produce", "steps", "-m", "placed", "--message-group", "order-42");
 
         fails(ExitCodes.OK, "topic undelete steps --replace", "out of order");
+    }
+
+    @Test
+    void aSeekAndAStartingPositionSayThatBroadcastConsumersIgnoreThem() throws IOException {
+        json("topic create prices --broker-group g1");
+
+        fails(ExitCodes.OK, "group create caches --from latest", "setConsumeFromWhere");
+        fails(ExitCodes.OK, "group seek caches prices --to-earliest", "offsets.json");
     }
 
     @Test

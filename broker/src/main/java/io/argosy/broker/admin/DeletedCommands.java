@@ -236,7 +236,8 @@ final class DeletedCommands {
             return;
         }
         call.change(
-                ResolveDeletion.purgeTopic(clock.millis(), request.getId(), topic.get().deletedUntilMillis()),
+                ResolveDeletion.purgeTopic(
+                        clock.millis(), request.getId(), topic.get().deletedUntilMillis()),
                 Undo.Result.class,
                 result -> DeleteTopicResponse.newBuilder()
                         .setStatus(result == Undo.Result.DONE ? AdminAnswers.OK : missing(TOPIC, request.getName()))

@@ -21,7 +21,8 @@ public record ResolveDeletion(
 
     public static ResolveDeletion ofTopic(
             long timestampMillis, int topicId, Step step, long untilMillis, long changedMillis, String name) {
-        return new ResolveDeletion(Kind.DELETED_TOPIC, timestampMillis, topicId, step, untilMillis, changedMillis, name);
+        return new ResolveDeletion(
+                Kind.DELETED_TOPIC, timestampMillis, topicId, step, untilMillis, changedMillis, name);
     }
 
     public static ResolveDeletion ofGroup(

@@ -381,9 +381,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         Group group = hidden.get(command.id());
         Group other = groups.get(command.name());
         if (group == null) {
-            return other != null && other.stored.groupId() == command.id()
-                    ? Undo.Result.DONE
-                    : Undo.Result.MISSING;
+            return other != null && other.stored.groupId() == command.id() ? Undo.Result.DONE : Undo.Result.MISSING;
         }
         StoredGroup old = group.stored;
         if (command.step() == Undo.Step.GONE) {
@@ -401,12 +399,9 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         if (command.step() == Undo.Step.REPLACE) {
             settings = settings.changedAt(ChangeTime.ofReplacement(
                     settings.changedMillis(), settings(command.name()).changedMillis(), entryTimeMillis));
-            delete(new DeleteGroup(
-                    command.timestampMillis(), command.name(), command.stamp(), command.untilMillis()));
+            delete(new DeleteGroup(command.timestampMillis(), command.name(), command.stamp(), command.untilMillis()));
         }
-        move(
-                group,
-                new StoredGroup(command.name(), old.groupId(), old.createdMillis(), command.stamp(), settings));
+        move(group, new StoredGroup(command.name(), old.groupId(), old.createdMillis(), command.stamp(), settings));
         groups.put(command.name(), group);
         group.changes++;
         settingsChanges++;

@@ -46,8 +46,7 @@ public final class OffsetConsumers {
     /** By consumer group and client ID. */
     private final RecentEntries<Kind> kinds = new RecentEntries<>(CLIENTS_MAX);
 
-    OffsetConsumers(
-            ClientRegistry clients, RemotingGroups remoting, AppliedProgress applied, RecordedGroups recorded) {
+    OffsetConsumers(ClientRegistry clients, RemotingGroups remoting, AppliedProgress applied, RecordedGroups recorded) {
         this.clients = clients;
         this.remoting = remoting;
         this.applied = applied;
@@ -163,6 +162,8 @@ public final class OffsetConsumers {
         Map<Integer, QueueProgress> queues = applied.copyOf(group, topic.topicId());
         QueueProgress queue = queues.get(queueId);
         return (!queues.isEmpty() && queues.values().stream().noneMatch(QueueProgress::opened))
-                || (queue != null && queue.followsCommits() && queue.pullOffset().orElse(0) > queue.base());
+                || (queue != null
+                        && queue.followsCommits()
+                        && queue.pullOffset().orElse(0) > queue.base());
     }
 }

@@ -55,8 +55,11 @@ public record ReplicatedState(
         ConsumerRecords consumers = new ConsumerRecords(store);
         BrokerStateMachine machine = new BrokerStateMachine(
                 store,
-                List.of(features, topics, queues, published, compact, progress, released, waiting, settings, changes, consumers));
+                List.of(
+                        features, topics, queues, published, compact, progress, released, waiting, settings, changes,
+                        consumers));
         return new ReplicatedState(
-                machine, features, topics, queues, published, compact, progress, released, waiting, settings, changes, consumers);
+                machine, features, topics, queues, published, compact, progress, released, waiting, settings, changes,
+                consumers);
     }
 }

@@ -47,12 +47,16 @@ public final class DeletionsDue {
                 .takeWhile(topic -> topic.deletedUntilMillis() <= now)
                 .limit(ENDS_MAX)
                 .forEach(topic -> end(
-                        "topic", topic.name(), ResolveDeletion.purgeTopic(now, topic.topicId(), topic.deletedUntilMillis())));
+                        "topic",
+                        topic.name(),
+                        ResolveDeletion.purgeTopic(now, topic.topicId(), topic.deletedUntilMillis())));
         state.progress().deleted().stream()
                 .filter(group -> group.untilMillis() <= now)
                 .limit(ENDS_MAX)
                 .forEach(group -> end(
-                        "consumer group", group.name(), ResolveDeletion.purgeGroup(now, group.groupId(), group.untilMillis())));
+                        "consumer group",
+                        group.name(),
+                        ResolveDeletion.purgeGroup(now, group.groupId(), group.untilMillis())));
     }
 
     /** What fails is tried again with the next look. */

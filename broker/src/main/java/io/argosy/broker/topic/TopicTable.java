@@ -498,8 +498,8 @@ public final class TopicTable implements Topics, CommandApplier {
         unlist(topic);
         long changedMillis = topic.changedMillis();
         if (command.step() == Undo.Step.REPLACE) {
-            changedMillis = ChangeTime.ofReplacement(
-                    changedMillis, other == null ? 0 : other.changedMillis(), command.stamp());
+            changedMillis =
+                    ChangeTime.ofReplacement(changedMillis, other == null ? 0 : other.changedMillis(), command.stamp());
             delete(new DeleteTopic(command.timestampMillis(), command.name(), command.untilMillis()));
         }
         boolean renamed = !topic.name().equals(command.name());

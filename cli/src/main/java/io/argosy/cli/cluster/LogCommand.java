@@ -224,14 +224,12 @@ public final class LogCommand extends CommandGroup {
                 }
                 case DELETED_TOPIC -> {
                     ResolveDeletion after = ResolveDeletion.decode(payload);
-                    body.put("topicId", after.id())
-                            .put("step", after.step().name());
+                    body.put("topicId", after.id()).put("step", after.step().name());
                     yield text + "topic=" + after.id() + " " + after.step() + " " + after.name();
                 }
                 case DELETED_GROUP -> {
                     ResolveDeletion after = ResolveDeletion.decode(payload);
-                    body.put("groupId", after.id())
-                            .put("step", after.step().name());
+                    body.put("groupId", after.id()).put("step", after.step().name());
                     yield text + "group=" + after.id() + " " + after.step() + " " + after.name();
                 }
                 case TRIM_LOG -> {

@@ -84,7 +84,8 @@ final class GroupSettingsCommands {
                 warnIfAttemptsEndBeforeBackoff(settings);
             }
             if (request.hasStartsAtEnd()) {
-                common.say("note: --from has no effect on RocketMQ broadcast consumers, which use setConsumeFromWhere()");
+                common.say(
+                        "note: --from has no effect on RocketMQ broadcast consumers, which use setConsumeFromWhere()");
             }
             ObjectNode body = SETTINGS.into(
                     Output.object().put("name", name).put("brokerGroup", EachBrokerGroup.names(done)), settings);
