@@ -4,7 +4,7 @@ import io.argosy.broker.command.RecordConsumers;
 import io.argosy.broker.group.ConsumerRecords;
 import io.argosy.broker.leader.Leadership;
 import io.argosy.broker.leader.Proposals;
-import io.argosy.broker.leader.RecentEntries.Key;
+import io.argosy.broker.leader.RecentEntries;
 import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -30,7 +30,7 @@ public final class ConsumerRecorder {
     private final InstantSource clock;
 
     /** Changes of {@link #pendingTerm} that are not applied yet, the oldest first. */
-    private final Map<Key, Long> pending = new LinkedHashMap<>();
+    private final Map<RecentEntries.Key, Long> pending = new LinkedHashMap<>();
 
     private long pendingTerm;
     private boolean proposing;
@@ -61,14 +61,14 @@ public final class ConsumerRecorder {
     }
 
     /** Returns 0 if there is no such record. */
-    public synchronized long get(Key key) {
+    public synchronized long get(RecentEntries.Key key) {
         dropChangesOfEarlierTerm();
         Long value = pending.get(key);
         return value != null ? value : records.get(key.user(), key.digest());
     }
 
     /** Sets a record, or deletes it if the value is 0. Has no effect on a follower. */
-    public void put(Key key, long value) {
+    public void put(RecentEntries.Key key, long value) {
         synchronized (this) {
             if (get(key) == value || !leadership.view().self()) {
                 return;
@@ -107,7 +107,8 @@ public final class ConsumerRecorder {
                 if (!outcome.isDone()) {
                     return;
                 }
-                changes.forEach(change -> pending.remove(new Key(change.owner(), change.digest()), change.value()));
+                changes.forEach(change ->
+                        pending.remove(new RecentEntries.Key(change.owner(), change.digest()), change.value()));
             }
             workers.execute(this::flush);
         });

@@ -242,6 +242,7 @@ class CommandsTest {
     void kindsKeepTheirCodes() {
         assertThat(Command.Kind.values())
                 .extracting(kind -> (int) kind.code())
-                .containsExactly(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 24, 25, 26, 27);
+                .containsExactly(
+                        1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 24, 25, 26, 27);
     }
 }
