@@ -144,7 +144,9 @@ public final class ClassicClients implements SecondProtocol {
         Routes routes = new Routes(parts.routes, parts.namespaces, parts.keys);
         Sending sending = new Sending(parts.routes, parts.namespaces, parts.tickets, gate, parts.clock);
         transactions = new Transactions(parts.tickets);
-        offsetIds = new OffsetIds(parts.topicNumbers, new StoreHost(parts.routes, parts.resolver, parts.clock));
+        offsetIds = new OffsetIds(
+                parts.topicNumbers,
+                new StoreHost(new OwnGroupsCache(parts.routes, parts.clock), parts.resolver, parts.clock));
         Replies replies = new Replies(this, gate, parts.clock);
         BooleanSupplier leads = () -> parts.routes.ownGroups().stream()
                 .anyMatch(group -> group.leader().equals(Optional.of(parts.self)));

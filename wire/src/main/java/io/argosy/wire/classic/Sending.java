@@ -1,7 +1,6 @@
 package io.argosy.wire.classic;
 
 import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.SendResultEntry;
@@ -115,8 +114,10 @@ final class Sending {
                 (int) number(fields, "reconsumeTimes"),
                 properties,
                 batch ? request.frame.body() : unpacker.body(request, systemFlag),
-                UUID.randomUUID().toString());
-        boolean ordered = isOrdered(fullTopic);
+                batch || !properties.containsKey(Properties.ID)
+                        ? UUID.randomUUID().toString()
+                        : "");
+        boolean ordered = routes.isFifo(fullTopic);
         SendRequestBuilder messages = new SendRequestBuilder();
         Consumer<StoredForm.Sent> convert = each -> messages.add(
                 ReplyTopics.withBrokerGroup(StoredForm.store(each, ordered, nowMillis), each.properties(), routes));
@@ -158,11 +159,6 @@ final class Sending {
                         && !half.properties().containsKey(Properties.SENT_BEFORE)
                 ? HALVES | Integer.toUnsignedLong((group + '\n' + half.topic()).hashCode())
                 : senders.of(ids);
-    }
-
-    private boolean isOrdered(String topic) {
-        return routes.places(topic).stream()
-                .anyMatch(place -> place.acceptTypes().equals(List.of(MessageType.FIFO)));
     }
 
     static Map<String, String> fields(Frame frame) {
