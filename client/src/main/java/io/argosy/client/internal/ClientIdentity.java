@@ -1,9 +1,9 @@
 package io.argosy.client.internal;
 
 import io.argosy.client.internal.ClientSettings.AccessKey;
+import io.argosy.wire.auth.Hmac;
 import io.grpc.Metadata;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
@@ -11,8 +11,6 @@ import java.time.format.DateTimeFormatter;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Optional;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /** The headers of one producer or consumer: its id, and a signature if it has an access key. Thread-safe. */
 public final class ClientIdentity {
@@ -102,13 +100,8 @@ public final class ClientIdentity {
     }
 
     static String signature(String secretKey, String dateTime) {
-        try {
-            Mac mac = Mac.getInstance("HmacSHA1");
-            mac.init(new SecretKeySpec(secretKey.getBytes(StandardCharsets.UTF_8), "HmacSHA1"));
-            return HexFormat.of().withUpperCase().formatHex(mac.doFinal(dateTime.getBytes(StandardCharsets.UTF_8)));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JVM lacks HmacSHA1", e);
-        }
+        byte[] code = Hmac.SHA1.sign(secretKey.getBytes(StandardCharsets.UTF_8), dateTime.getBytes(StandardCharsets.UTF_8));
+        return HexFormat.of().withUpperCase().formatHex(code);
     }
 
     private static Metadata.Key<String> key(String name) {

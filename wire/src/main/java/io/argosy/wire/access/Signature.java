@@ -1,14 +1,12 @@
 package io.argosy.wire.access;
 
+import io.argosy.wire.auth.Hmac;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Optional;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /**
  * What official clients sign each call with: HMAC-SHA1 of the text of another header, under their secret. Languages
@@ -17,8 +15,6 @@ import javax.crypto.spec.SecretKeySpec;
  * @param hex in lower case
  */
 record Signature(String accessKey, String hex) {
-
-    private static final String ALGORITHM = "HmacSHA1";
 
     /** Empty if the header names no access key: Python signs without one, too. */
     static Optional<Signature> parse(String authorization) {
@@ -38,7 +34,7 @@ record Signature(String accessKey, String hex) {
     }
 
     boolean isBy(byte[] secret, String signed) {
-        String expected = HexFormat.of().formatHex(sign(secret, signed.getBytes(StandardCharsets.UTF_8)));
+        String expected = HexFormat.of().formatHex(Hmac.SHA1.sign(secret, signed.getBytes(StandardCharsets.UTF_8)));
         return MessageDigest.isEqual(
                 expected.getBytes(StandardCharsets.US_ASCII), hex.getBytes(StandardCharsets.UTF_8));
     }
@@ -46,16 +42,6 @@ record Signature(String accessKey, String hex) {
     /** The same for classic clients, which send it as base64. */
     static boolean isBy(byte[] secret, byte[] signed, String base64) {
         return MessageDigest.isEqual(
-                Base64.getEncoder().encode(sign(secret, signed)), base64.getBytes(StandardCharsets.UTF_8));
-    }
-
-    private static byte[] sign(byte[] secret, byte[] signed) {
-        try {
-            Mac mac = Mac.getInstance(ALGORITHM);
-            mac.init(new SecretKeySpec(secret, ALGORITHM));
-            return mac.doFinal(signed);
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JVM lacks " + ALGORITHM, e);
-        }
+                Base64.getEncoder().encode(Hmac.SHA1.sign(secret, signed)), base64.getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -3,7 +3,6 @@ package io.argosy.wire.auth;
 import com.google.protobuf.ByteString;
 import io.argosy.wire.text.SavedText;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystems;
@@ -11,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -21,7 +19,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
-import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -210,20 +207,9 @@ public final class ClusterSecret {
     }
 
     private List<ByteString> macs(byte[]... parts) {
-        List<ByteString> macs = new ArrayList<>();
-        try {
-            for (SecretKeySpec key : keys) {
-                Mac mac = Mac.getInstance(ALGORITHM);
-                mac.init(key);
-                for (byte[] part : parts) {
-                    mac.update(ByteBuffer.wrap(part));
-                }
-                macs.add(ByteString.copyFrom(mac.doFinal()));
-            }
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JVM lacks " + ALGORITHM, e);
-        }
-        return macs;
+        return keys.stream()
+                .map(key -> ByteString.copyFrom(Hmac.SHA256.sign(key.getEncoded(), parts)))
+                .toList();
     }
 
     /** In constant time, so that a wrong proof does not tell how wrong it is. */

@@ -1,6 +1,7 @@
 package io.argosy.wire.tls;
 
 import com.google.protobuf.ByteString;
+import io.argosy.wire.auth.Hmac;
 import io.grpc.Status;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -14,8 +15,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.IntStream;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 import javax.net.ssl.SSLEngine;
 
 /**
@@ -25,7 +24,6 @@ import javax.net.ssl.SSLEngine;
  */
 final class ClusterMark {
 
-    private static final String ALGORITHM = "HmacSHA256";
 
     /**
      * One for each key, of which a secret file with a byte order mark has up to three. Of the arc for UUIDs, which need
@@ -41,17 +39,17 @@ final class ClusterMark {
 
     private static final int NAME_BYTES = 8;
 
-    private final List<SecretKeySpec> keys;
+    private final List<byte[]> keys;
 
     ClusterMark(List<byte[]> keys) {
-        this.keys = keys.stream().map(key -> new SecretKeySpec(key, ALGORITHM)).toList();
+        this.keys = keys.stream().map(byte[]::clone).toList();
     }
 
     /** What operators tell the keys apart by, in their order. Like a mark, it says nothing of the key. */
     List<ByteString> names() {
         byte[] what = "name of this key".getBytes(StandardCharsets.US_ASCII);
         return keys.stream()
-                .map(key -> ByteString.copyFrom(mac(what, key), 0, NAME_BYTES))
+                .map(key -> ByteString.copyFrom(Hmac.SHA256.sign(key, what), 0, NAME_BYTES))
                 .toList();
     }
 
@@ -65,18 +63,8 @@ final class ClusterMark {
                         .toList());
     }
 
-    private static byte[] of(PublicKey publicKey, SecretKeySpec key) {
-        return Der.octets(mac(publicKey.getEncoded(), key));
-    }
-
-    private static byte[] mac(byte[] what, SecretKeySpec key) {
-        try {
-            Mac mac = Mac.getInstance(ALGORITHM);
-            mac.init(key);
-            return mac.doFinal(what);
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JVM lacks " + ALGORITHM, e);
-        }
+    private static byte[] of(PublicKey publicKey, byte[] key) {
+        return Der.octets(Hmac.SHA256.sign(key, publicKey.getEncoded()));
     }
 
     private void check(X509Certificate[] chain) throws CertificateException {
