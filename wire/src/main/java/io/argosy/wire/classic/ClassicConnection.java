@@ -247,6 +247,15 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
         received(frame.withBody(body));
     }
 
+    /**
+     * The superclass requests another read whenever it has passed no message on, which this handler never does. That
+     * would defeat {@link #readIfPossible}.
+     */
+    @Override
+    public void channelReadComplete(ChannelHandlerContext channel) {
+        discardSomeReadBytes();
+    }
+
     private void skipHeader(OversizedHeader header, ByteBuf in) {
         Frame frame;
         try {

@@ -5,11 +5,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.argosy.wire.listener.ByteBudget;
+import io.argosy.wire.listener.ClientConnection;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
 import java.io.OutputStream;
 import java.net.SocketException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -140,6 +146,44 @@ class FramesOnTheWayTest {
             assertThat(client.next().opaque()).isEqualTo(2);
             assertThat(memory.taken()).isZero();
         }
+    }
+
+    /** Otherwise the server would buffer whatever the client sends meanwhile. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void nothingIsReadWhileAFrameWaitsForMemoryOrResponsesAreUnread(boolean waitsForMemory) throws Exception {
+        ClientConnection connection;
+        try (TestDoor.Client client = door.connect()) {
+            client.ask(HEARTBEAT, Map.of(), "{\"clientID\":\"a\"}");
+            connection = door.clients.connected(new ClientName("", "a")).orElseThrow().client();
+        }
+        AtomicInteger reads = new AtomicInteger();
+        EmbeddedChannel channel = new EmbeddedChannel(
+                new ChannelOutboundHandlerAdapter() {
+                    @Override
+                    public void read(ChannelHandlerContext context) {
+                        reads.incrementAndGet();
+                    }
+                },
+                new ClassicConnection(door.clients, connection, Optional.empty()));
+        channel.freezeTime();
+        ByteBudget memory = door.limits.requests();
+        memory.takeAnyway(memory.max());
+        channel.unsafe().outboundBuffer().setUserDefinedWritability(1, waitsForMemory);
+        channel.runPendingTasks();
+        reads.set(0);
+
+        ByteString frame = heartbeat(true, 1, waitsForMemory ? 1 << 20 : 100);
+        channel.writeInbound(Unpooled.wrappedBuffer(frame.substring(0, 100).toByteArray()));
+
+        assertThat(reads).hasValue(0);
+
+        memory.giveBack(memory.max());
+        channel.unsafe().outboundBuffer().setUserDefinedWritability(1, true);
+        channel.runPendingTasks();
+
+        assertThat(reads).hasPositiveValue();
+        channel.finishAndReleaseAll();
     }
 
     @Test

@@ -78,10 +78,10 @@ final class TestDoor implements AutoCloseable {
     final ClientLimits limits = ClientLimits.of(32 << 20, 32 << 20, 100);
     volatile Optional<String> closed = Optional.empty();
     volatile List<RouteSource.Group> otherGroups = List.of();
-    /** How far the clock of the door is ahead. */
+    /** How far the server's clock is ahead of {@link #time}. */
     volatile Duration later = Duration.ZERO;
 
-    /** The time of the door before {@link #later} is added. */
+    /** The base clock of the server. The server's time is this time plus {@link #later}. */
     volatile InstantSource time = InstantSource.system();
 
     private final Server server;
