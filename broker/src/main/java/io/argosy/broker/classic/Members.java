@@ -11,6 +11,7 @@ import io.argosy.proto.v1.SoughtPlaces;
 import io.argosy.proto.v1.WatchMembersRequest;
 import io.argosy.proto.v1.WatchMembersResponse;
 import io.argosy.proto.v2.Code;
+import io.argosy.wire.listener.ByteBudget;
 import io.argosy.wire.protocol.Statuses;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,6 +39,11 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
     /** Calls that wait; each member has one for each replica. */
     private static final int WAITING_MAX = 50_000;
 
+    /** Connections of members. A connection counts once more for each {@link #SLOT_CHARS} of its names. */
+    static final int CONNECTIONS_MAX = 50_000;
+
+    private static final int SLOT_CHARS = 512;
+
     /** Prefix of the connection of a member that only other members have reported. */
     private static final String EARLIER = "earlier ";
 
@@ -49,13 +55,19 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
 
     private final Map<String, Group> groups = new HashMap<>();
     private final RemotingGroups published;
+    private final ByteBudget waitingSlots;
+    private final ByteBudget connectionSlots = new ByteBudget(CONNECTIONS_MAX, 0);
 
     private boolean leading;
     private long term;
     private long settledNanos;
-    private int waitingCalls;
 
     public Members(TopicUse uses, Leadership leadership, Timers timers) {
+        this(uses, leadership, timers, WAITING_MAX);
+    }
+
+    Members(TopicUse uses, Leadership leadership, Timers timers, int waitingMax) {
+        this.waitingSlots = new ByteBudget(waitingMax, 0);
         this.uses = uses;
         this.leadership = leadership;
         this.timers = timers;
@@ -103,10 +115,16 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
             sink.notLeader();
             return;
         }
-        if (waitingCalls >= WAITING_MAX) {
+        String user = context.identity().user();
+        boolean joins = !request.getMember().isEmpty()
+                && Optional.ofNullable(groups.get(name))
+                        .filter(known -> known.places.containsKey(request.getConnection()))
+                        .isEmpty();
+        if (waitingSlots.of(user).isFull() || (joins && connectionSlots.of(user).isFull())) {
             sink.refuse(new Refusal(
                     Code.TOO_MANY_REQUESTS,
-                    "the broker group has reached its maximum number of remoting consumers: close some"));
+                    "the broker group has reached its maximum number of remoting consumers, or this user's share of"
+                            + " that number: close some"));
             return;
         }
         if (request.getMember().isEmpty() && !groups.containsKey(name) && timers.nanoTime() - settledNanos < 0) {
@@ -124,12 +142,12 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
         }
         Member caller = Member.of(context.client(), request);
         if (timers.nanoTime() - settledNanos < 0) {
-            request.getKnownList().forEach(id -> group.known(caller.assumed(id)));
+            request.getKnownList().forEach(id -> group.known(user, caller.assumed(id)));
         }
         long leftNanos = context.deadlineNanos() - timers.nanoTime() - ANSWER_MARGIN_NANOS;
         long waitNanos = Duration.ofMillis(Integer.toUnsignedLong(request.getWaitMillis()))
                 .toNanos();
-        group.ask(caller, request, Math.max(0, Math.min(leftNanos, waitNanos)), sink);
+        group.ask(user, caller, request, Math.max(0, Math.min(leftNanos, waitNanos)), sink);
     }
 
     private void followLeadership() {
@@ -152,9 +170,21 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
         final Member details;
         Timers.Handle end = () -> {};
 
-        Place(Member details) {
+        private final ByteBudget share;
+        private final int slots;
+
+        /** Takes its slots from the share, until {@link #release}. */
+        Place(String connection, Member details, ByteBudget share) {
             this.member = details.id();
             this.details = details;
+            this.share = share;
+            this.slots = 1 + (connection.length() + member.length() + details.address().length()) / SLOT_CHARS;
+            share.takeAnyway(slots);
+        }
+
+        void release() {
+            end.cancel();
+            share.giveBack(slots);
         }
     }
 
@@ -166,9 +196,11 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
 
         final List<String> known;
         final ResponseSink sink;
+        final ByteBudget share;
         Timers.Handle end = () -> {};
 
-        Waiting(String connection, String caller, List<String> known, ResponseSink sink) {
+        Waiting(String connection, String caller, List<String> known, ResponseSink sink, ByteBudget share) {
+            this.share = share;
             this.caller = caller;
             this.connection = connection;
             this.known = known;
@@ -195,24 +227,27 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
         }
 
         /** A member as an earlier leader knew it. */
-        void known(Member member) {
+        void known(String user, Member member) {
+            ByteBudget share = connectionSlots.of(user);
             String connection = EARLIER + member.id();
             // An older leader gave a broadcasting consumer the list of all members, whose mode may differ.
             if (!member.mode().getBroadcasting()
+                    && !share.isFull()
+                    && !places.containsKey(connection)
                     && places.values().stream().noneMatch(place -> place.member.equals(member.id()))) {
-                Place place = new Place(member);
+                Place place = new Place(connection, member, share);
                 places.put(connection, place);
                 place.end = timers.schedule(settledNanos - timers.nanoTime(), () -> remove(connection, place));
             }
         }
 
-        void ask(Member caller, WatchMembersRequest request, long waitNanos, ResponseSink sink) {
+        void ask(String user, Member caller, WatchMembersRequest request, long waitNanos, ResponseSink sink) {
             String connection = request.getConnection();
             if (!request.getMember().isEmpty()) {
-                Optional.ofNullable(places.remove(EARLIER + caller.id())).ifPresent(assumed -> assumed.end.cancel());
-                Place before = places.put(connection, new Place(caller));
+                Optional.ofNullable(places.remove(EARLIER + caller.id())).ifPresent(Place::release);
+                Place before = places.put(connection, new Place(connection, caller, connectionSlots.of(user)));
                 if (before != null) {
-                    before.end.cancel();
+                    before.release();
                 }
                 if (before == null || !before.details.equals(caller)) {
                     changed();
@@ -224,7 +259,7 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
                         .forEach(this::answerWaiting);
             }
             String id = caller.id().isEmpty() ? membership.idOf(caller.client()).orElse("") : caller.id();
-            Waiting call = new Waiting(connection, id, request.getKnownList(), sink);
+            Waiting call = new Waiting(connection, id, request.getKnownList(), sink, waitingSlots.of(user));
             if (waitNanos == 0
                     || untold.containsKey(request.getMember())
                     || !call.known.equals(membership.peersOf(id))) {
@@ -232,7 +267,7 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
                 return;
             }
             waiting.add(call);
-            waitingCalls++;
+            call.share.takeAnyway(1);
             call.end = timers.schedule(waitNanos, () -> answerWaiting(call));
             sink.onCancel(() -> soon(() -> gone(call)));
         }
@@ -278,7 +313,7 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
             if (!waiting.remove(call)) {
                 return false;
             }
-            waitingCalls--;
+            call.share.giveBack(1);
             call.end.cancel();
             return true;
         }
@@ -318,13 +353,14 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
 
         private void remove(String connection, Place place) {
             if (places.remove(connection, place)) {
-                place.end.cancel();
+                place.release();
                 changed();
             }
         }
 
         void end() {
-            places.values().forEach(place -> place.end.cancel());
+            places.values().forEach(Place::release);
+            places.clear();
             List<Waiting> calls = List.copyOf(waiting);
             calls.forEach(this::leave);
             calls.forEach(call -> call.sink.notLeader());

@@ -10,6 +10,7 @@ import io.argosy.broker.topic.TopicView;
 import io.argosy.proto.v1.ClassicQueue;
 import io.argosy.proto.v1.LockQueuesRequest;
 import io.argosy.proto.v1.LockQueuesResponse;
+import io.argosy.wire.listener.ByteBudget;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.Statuses;
 import java.time.Duration;
@@ -33,12 +34,22 @@ public final class QueueLocks implements LeaderCall.OfRequest<LockQueuesRequest>
     /** As official servers. */
     static final Duration HELD = Duration.ofSeconds(60);
 
+    /** Locks of all consumer groups; each takes about 200 bytes. */
+    static final int LOCKS_MAX = 200_000;
+
+    /** A lock counts once more for each multiple of this length in its owner's client ID. */
+    private static final int SLOT_CHARS = 256;
+
     private static final long SWEEP_NANOS = Duration.ofMinutes(1).toNanos();
 
     private record Key(String group, String topic, int queueId) {}
 
     /** @param set empty if the leader does not know the member */
-    private record Owner(String member, Optional<MemberSet> set, long untilNanos) {
+    private record Owner(String member, Optional<MemberSet> set, long untilNanos, ByteBudget share) {
+
+        int slots() {
+            return 1 + member.length() / SLOT_CHARS;
+        }
 
         boolean excludes(Owner other) {
             return !member.equals(other.member)
@@ -51,6 +62,7 @@ public final class QueueLocks implements LeaderCall.OfRequest<LockQueuesRequest>
     private final Timers timers;
     private final RemotingGroups groups;
     private final Map<Key, List<Owner>> owners = new HashMap<>();
+    private final ByteBudget slots = new ByteBudget(LOCKS_MAX, 0);
     private long term;
     private long sweptNanos;
 
@@ -71,7 +83,8 @@ public final class QueueLocks implements LeaderCall.OfRequest<LockQueuesRequest>
                 there.add(i);
             }
         }
-        Timers.Handle unused = timers.schedule(0, () -> serve(group, request, there, sink));
+        ByteBudget share = slots.of(context.identity().user());
+        Timers.Handle unused = timers.schedule(0, () -> serve(share, group, request, there, sink));
     }
 
     /** Else clients could fill the memory with locks. */
@@ -84,23 +97,24 @@ public final class QueueLocks implements LeaderCall.OfRequest<LockQueuesRequest>
     }
 
     /** @param there numbers of the queues in the request that exist */
-    private void serve(String group, LockQueuesRequest request, Set<Integer> there, ResponseSink sink) {
+    private void serve(ByteBudget share, String group, LockQueuesRequest request, Set<Integer> there, ResponseSink sink) {
         Leadership.View view = leadership.view();
         if (!view.self()) {
             sink.notLeader();
             return;
         }
         long nowNanos = timers.nanoTime();
+        Predicate<Owner> expired = owner -> owner.untilNanos - nowNanos <= 0;
         if (view.term() != term) {
             term = view.term();
-            owners.clear();
+            releaseEverywhere(owner -> true);
         }
         if (nowNanos - sweptNanos > SWEEP_NANOS) {
             sweptNanos = nowNanos;
-            owners.values().removeIf(all -> all.stream().allMatch(owner -> owner.untilNanos - nowNanos <= 0));
+            releaseEverywhere(expired);
         }
         Owner caller = new Owner(
-                request.getMember(), groups.membership(group).setOf(request.getMember()), nowNanos + HELD.toNanos());
+                request.getMember(), groups.membership(group).setOf(request.getMember()), nowNanos + HELD.toNanos(), share);
         // All queues that one request locked have the same owner, which is compared only once.
         IdentityHashMap<Owner, Boolean> excluded = new IdentityHashMap<>();
         Predicate<Owner> excludes = owner -> excluded.computeIfAbsent(owner, caller::excludes);
@@ -111,8 +125,14 @@ public final class QueueLocks implements LeaderCall.OfRequest<LockQueuesRequest>
                     request.getQueues(i).getTopic().getName(),
                     request.getQueues(i).getQueueId());
             List<Owner> holders = new ArrayList<>(owners.getOrDefault(key, List.of()));
-            holders.removeIf(owner -> owner.member.equals(caller.member) || owner.untilNanos - nowNanos <= 0);
-            if (!request.getUnlock() && there.contains(i) && holders.stream().noneMatch(excludes)) {
+            release(holders, expired);
+            boolean renews = release(holders, owner -> owner.member.equals(caller.member));
+            // A consumer that has a queue keeps it, even if its user's share has shrunk since.
+            if (!request.getUnlock()
+                    && there.contains(i)
+                    && holders.stream().noneMatch(excludes)
+                    && (renews || !share.isFull())) {
+                share.takeAnyway(caller.slots());
                 holders.add(caller);
                 response.addLocked(i);
             }
@@ -124,5 +144,16 @@ public final class QueueLocks implements LeaderCall.OfRequest<LockQueuesRequest>
         }
         sink.next(response.build().toByteString());
         sink.complete();
+    }
+
+    private void releaseEverywhere(Predicate<Owner> chosen) {
+        owners.values().forEach(holders -> release(holders, chosen));
+        owners.values().removeIf(List::isEmpty);
+    }
+
+    /** Removes the chosen owners and frees their slots. Returns whether there were any. */
+    private static boolean release(List<Owner> holders, Predicate<Owner> chosen) {
+        holders.stream().filter(chosen).forEach(owner -> owner.share.giveBack(owner.slots()));
+        return holders.removeIf(chosen);
     }
 }

@@ -335,8 +335,8 @@ final class ReceiveCall implements LiveTerm.Waiter {
                     case MEMORY_FOR_HELD ->
                         "the group has " + subscription.held.count()
                                 + " in-flight messages of this topic, and the broker's memory for the in-flight messages of"
-                                + " all groups is exhausted: delivery resumes when messages are acknowledged or their"
-                                + " invisible duration expires";
+                                + " all groups is exhausted, or this user's share of it: delivery resumes when messages are"
+                                + " acknowledged or their invisible duration expires";
                     case MEMORY_FOR_BACKLOG ->
                         "old messages of this topic are still unacknowledged, and the broker has no memory left to"
                                 + " track the messages after them: delivery resumes when the group acknowledges the old messages";

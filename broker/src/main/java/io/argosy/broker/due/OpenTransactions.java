@@ -42,6 +42,7 @@ final class OpenTransactions {
     private static final class Open {
         final long ticket;
         final Topic topic;
+        final WorkingMemory.Account charged;
         volatile int checks;
         volatile long nextMillis;
         /** A replica has the question, and has not said that a producer got it. */
@@ -49,7 +50,8 @@ final class OpenTransactions {
         /** The end of its check immunity; 0 if it has none, or that is over. */
         volatile long immuneUntilMillis;
 
-        Open(long ticket, Topic topic) {
+        Open(long ticket, Topic topic, WorkingMemory.Account charged) {
+            this.charged = charged;
             this.ticket = ticket;
             this.topic = topic;
         }
@@ -92,7 +94,7 @@ final class OpenTransactions {
     }
 
     void clear() {
-        memory.giveBack((long) byTicket.size() * TRANSACTION_BYTES);
+        byTicket.values().forEach(open -> open.charged.giveBack(TRANSACTION_BYTES));
         byTicket.clear();
         topics.clear();
     }
@@ -115,12 +117,23 @@ final class OpenTransactions {
         }
         Map<Integer, Topic> withRoom = new HashMap<>(wanted);
         withRoom.values().removeIf(topic -> topic.immune >= IMMUNE_MAX);
-        if (giveNew(withRoom, nowMillis, againMillis, taker)) {
+        boolean more;
+        int topicsBefore;
+        do {
+            topicsBefore = withRoom.size();
+            more = giveNew(withRoom, nowMillis, againMillis, taker);
+        } while (more && withRoom.size() < topicsBefore && clock.millis() - nowMillis < LOOK_MILLIS_MAX);
+        if (more) {
             giveAgain(wanted, nowMillis, againMillis, taker);
         }
     }
 
-    /** False if the taker has enough. */
+    /**
+     * Stops at a half message whose user has used up its share, and removes that topic from {@code wanted}, so that the
+     * next scan gets past the topic's backlog.
+     *
+     * @return false if the taker has enough
+     */
     private boolean giveNew(
             Map<Integer, Topic> wanted, long nowMillis, long againMillis, Predicate<WaitingMessage> taker) {
         Optional<Due> from =
@@ -130,14 +143,19 @@ final class OpenTransactions {
         }
         boolean[] more = {true};
         Due[] end = {from.get()};
+        Set<Integer> overShare = new HashSet<>();
         waiting.scanHalves(from.get(), nowMillis - OrphanChecks.FIRST_MILLIS + 1, due -> {
             Optional<WaitingMessage> half = waiting.find(due.ticket()).filter(OpenTransactions::isOpen);
             Topic topic = half.map(found -> wanted.get(found.topicId())).orElse(null);
             if (topic != null && due.compareTo(topic.lookedTo) >= 0) {
-                if (!hasRoom(nowMillis)) {
+                WorkingMemory.Account share = memory.of(half.get().user());
+                if (!takeMemory(share, nowMillis)) {
+                    if (!half.get().user().isEmpty()) {
+                        overShare.add(half.get().topicId());
+                    }
                     return false; // Until others have ended.
                 }
-                Open open = new Open(due.ticket(), topic);
+                Open open = new Open(due.ticket(), topic, share);
                 byTicket.put(due.ticket(), open);
                 open.given = true;
                 open.nextMillis = againMillis;
@@ -151,6 +169,7 @@ final class OpenTransactions {
         for (Topic topic : wanted.values()) {
             topic.lookedTo = topic.lookedTo.compareTo(end[0]) < 0 ? end[0] : topic.lookedTo;
         }
+        wanted.keySet().removeAll(overShare);
         return more[0];
     }
 
@@ -158,8 +177,8 @@ final class OpenTransactions {
         return message.state() == WaitingMessage.State.HALF;
     }
 
-    private boolean hasRoom(long nowMillis) {
-        if (memory.take(TRANSACTION_BYTES)) {
+    private boolean takeMemory(WorkingMemory.Account share, long nowMillis) {
+        if (share.take(TRANSACTION_BYTES)) {
             return true;
         }
         topics.values().removeIf(topic -> {
@@ -169,7 +188,7 @@ final class OpenTransactions {
             }
             return unwanted;
         });
-        return memory.take(TRANSACTION_BYTES);
+        return share.take(TRANSACTION_BYTES);
     }
 
     /** One of each topic in turn. */
@@ -255,6 +274,6 @@ final class OpenTransactions {
         setImmunity(open, 0);
         open.topic.queue.remove(open);
         byTicket.remove(open.ticket);
-        memory.giveBack(TRANSACTION_BYTES);
+        open.charged.giveBack(TRANSACTION_BYTES);
     }
 }

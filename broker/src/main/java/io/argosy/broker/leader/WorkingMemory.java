@@ -3,12 +3,14 @@ package io.argosy.broker.leader;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Heap for what a leader keeps in memory because clients hold messages or because backlogs are long. All of it is
  * counted here, in estimated bytes. When there is no more room, the part that asks does with less: it refuses, waits,
- * or looks again later. Each use gets half of all at most, so that one of them cannot stop the others. Any thread.
+ * or looks again later. Each use gets half of all at most, so that one of them cannot stop the others. Within a
+ * use, a user can hold no more than remains free (ADR 33). Any thread.
  */
 public final class WorkingMemory {
 
@@ -77,14 +79,42 @@ public final class WorkingMemory {
         return Objects.requireNonNull(accounts.get(use));
     }
 
-    /** What one use has taken. */
+    /** The memory of one use, or one user's share of that memory. */
     public final class Account {
 
-        private final AtomicLong bytes = new AtomicLong();
+        /** The bytes of the whole use. */
+        private final AtomicLong bytes;
+
         private final long ownMaxBytes;
+        private final Map<String, Account> ofUsers;
+
+        /** The bytes that were taken through this object. */
+        private final AtomicLong heldBytes = new AtomicLong();
+
+        private final boolean isShare;
 
         private Account(long ownMaxBytes) {
+            this.bytes = new AtomicLong();
             this.ownMaxBytes = ownMaxBytes;
+            this.ofUsers = new ConcurrentHashMap<>();
+            this.isShare = false;
+        }
+
+        private Account(Account whole) {
+            this.bytes = whole.bytes;
+            this.ownMaxBytes = whole.ownMaxBytes;
+            this.ofUsers = whole.ofUsers;
+            this.isShare = true;
+        }
+
+        /**
+         * Returns the share of a user. Shares are kept, so the user must be authenticated. Bytes must be given back to
+         * the share that took them.
+         *
+         * @param user empty for a caller without a user, which gets this object
+         */
+        public Account of(String user) {
+            return user.isEmpty() ? this : ofUsers.computeIfAbsent(user, first -> new Account(this));
         }
 
         /**
@@ -93,14 +123,24 @@ public final class WorkingMemory {
          * @return whether they are taken; then {@link #giveBack} them once
          */
         public boolean take(long wanted) {
-            if (!add(bytes, wanted, ownMaxBytes)) {
+            if (exceedsShare(wanted) || !add(bytes, wanted, ownMaxBytes)) {
                 return false;
             }
             if (!add(takenBytes, wanted, maxBytes)) {
                 bytes.addAndGet(-wanted);
                 return false;
             }
+            heldBytes.addAndGet(wanted);
             return true;
+        }
+
+        private boolean exceedsShare(long wanted) {
+            long held = heldBytes.get();
+            return isShare && held > 0 && held + wanted > freeBytes() - wanted;
+        }
+
+        private long freeBytes() {
+            return Math.min(ownMaxBytes - bytes.get(), maxBytes - takenBytes.get());
         }
 
         private boolean add(AtomicLong sum, long wanted, long max) {
@@ -118,18 +158,19 @@ public final class WorkingMemory {
         public void takeAnyway(long wanted) {
             bytes.addAndGet(wanted);
             takenBytes.addAndGet(wanted);
+            heldBytes.addAndGet(wanted);
         }
 
         public void giveBack(long taken) {
-            bytes.addAndGet(-taken);
-            takenBytes.addAndGet(-taken);
+            takeAnyway(-taken);
         }
 
         /** Nothing more fits. */
         public boolean isFull() {
-            return bytes.get() >= ownMaxBytes || takenBytes.get() >= maxBytes;
+            return freeBytes() <= 0 || exceedsShare(1);
         }
 
+        /** Returns the bytes of the whole use. */
         public long bytes() {
             return bytes.get();
         }

@@ -119,7 +119,12 @@ final class HeldIndex {
         return count;
     }
 
-    /** There is no memory for more, of all groups together. */
+    void chargeTo(String user) {
+        memory.chargeTo(user);
+        failures.chargeTo(user);
+    }
+
+    /** Returns whether the memory for in-flight messages, or the user's share of it, is exhausted. */
     boolean isFull() {
         return memory.isFull();
     }

@@ -170,7 +170,14 @@ public final class HeldMessages {
         return index.count();
     }
 
-    /** There is no memory for more, of all groups together. */
+    /** Charges all memory of these messages to the user's share. */
+    void chargeTo(String user) {
+        index.chargeTo(user);
+        ackedBytes.chargeTo(user);
+        groupBytes.chargeTo(user);
+    }
+
+    /** Returns whether the memory for in-flight messages, or the user's share of it, is exhausted. */
     boolean isFull() {
         return index.isFull();
     }

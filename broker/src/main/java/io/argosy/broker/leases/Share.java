@@ -8,15 +8,27 @@ import io.argosy.broker.leader.WorkingMemory;
  */
 final class Share {
 
-    private final WorkingMemory.Account account;
+    private final WorkingMemory.Account whole;
+    private WorkingMemory.Account account;
     private long bytes;
     private boolean closed;
 
     Share(WorkingMemory.Account account) {
+        this.whole = account;
         this.account = account;
     }
 
-    /** No subscription may take more, but for the little that each can always have. */
+    /** Moves the bytes, and all that are taken later, to the share of this user. */
+    void chargeTo(String user) {
+        WorkingMemory.Account next = whole.of(user);
+        if (!closed) {
+            next.takeAnyway(bytes);
+            account.giveBack(bytes);
+        }
+        account = next;
+    }
+
+    /** Returns whether the subscription is limited to the minimum that every subscription can always have. */
     boolean isFull() {
         return account.isFull();
     }

@@ -7,6 +7,7 @@ import io.argosy.broker.group.QueueProgress;
 import io.argosy.broker.leader.WorkingMemory;
 import io.argosy.broker.leases.HeldMessages.Journal;
 import io.argosy.broker.leases.HeldMessages.LastAttempts;
+import io.argosy.wire.session.ClientKey;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -67,6 +68,9 @@ public final class Subscription implements HeldMessages.Chooser {
     private final Deque<LiveQueue> ring = new ArrayDeque<>();
     /** The last {@link #take} left something because there was no memory to know more of the backlog. */
     private boolean looksLessFar;
+
+    /** The user of the most recent receive, whose share of the working memory is charged. */
+    private String chargedUser = "";
 
     Subscription(
             String group,
@@ -162,7 +166,7 @@ public final class Subscription implements HeldMessages.Chooser {
     public enum Shortage {
         NONE("there is none"),
         HOLDS_ALL_IT_MAY("it has reached its limit of in-flight messages"),
-        MEMORY_FOR_HELD("the leader's memory for the in-flight messages of all groups is exhausted"),
+        MEMORY_FOR_HELD("the leader's memory for the in-flight messages of all groups is exhausted, or the user's share of it"),
         MEMORY_FOR_BACKLOG("the leader has no memory left to track the messages that follow unacknowledged ones");
 
         /** For operators. */
@@ -212,6 +216,7 @@ public final class Subscription implements HeldMessages.Chooser {
 
     /** Hands out what there is, at most the claim's number; queues take turns. */
     public HandOut take(Claim claim) {
+        chargeTo(ClientKey.user(claim.clientId));
         selection.asks(claim.clientId, claim.filter);
         looksLessFar = false;
         if (inOrder) {
@@ -223,6 +228,14 @@ public final class Subscription implements HeldMessages.Chooser {
                     });
         }
         return outage.waits() ? trial(claim.ofOne()) : take(claim, Again.LOWEST);
+    }
+
+    private void chargeTo(String user) {
+        if (!user.equals(chargedUser)) {
+            chargedUser = user;
+            held.chargeTo(user);
+            filteredBytes.chargeTo(user);
+        }
     }
 
     /**

@@ -314,7 +314,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
                         entry.getTopic().getName(),
                         new Expression(expression.getType() == FilterType.SQL, expression.getExpression()));
             }
-            uses(client, lists.keep(wanted), true);
+            uses(client, lists.keep(ClientKey.user(clientId), wanted), true);
         }
     }
 
@@ -353,7 +353,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         if (client != null) {
             Map<String, Expression> written = new HashMap<>();
             topics.forEach(topic -> written.put(topic.getName(), Expression.ALL));
-            uses(client, written.isEmpty() ? Optional.empty() : lists.keep(written), false);
+            uses(client, written.isEmpty() ? Optional.empty() : lists.keep(ClientKey.user(clientId), written), false);
         }
     }
 
@@ -705,7 +705,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         if (sighting.getClientType() != ClientType.CLIENT_TYPE_UNSPECIFIED_VALUE && clients.get(key) == client) {
             client.type = type(sighting);
             client.group = sighting.getGroup();
-            uses(client, list(sighting), true);
+            uses(client, list(ClientKey.user(key), sighting), true);
             if (sighting.getReplicaId() != 0) {
                 client.replica = sighting.getReplicaId();
                 client.program = new ClientProgram(
@@ -814,7 +814,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         }
     }
 
-    private Optional<TopicList> list(ClientSighting sighting) {
+    private Optional<TopicList> list(String user, ClientSighting sighting) {
         if (!sighting.getSubscriptionsKnown()) {
             return Optional.empty();
         }
@@ -822,7 +822,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         for (TopicFilter each : sighting.getSubscriptionsList()) {
             wanted.put(each.getTopic(), new Expression(each.getSql(), each.getExpression()));
         }
-        return lists.keep(wanted);
+        return lists.keep(user, wanted);
     }
 
     /** An unrecognised type has no number. */

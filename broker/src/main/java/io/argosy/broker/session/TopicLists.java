@@ -38,6 +38,7 @@ final class TopicLists {
     /** Equal to itself only: there is one for each expression. */
     static final class SharedFilter {
         private final Expression expression;
+        private final WorkingMemory.Account charged;
         // Guarded by the lists.
         private int uses;
 
@@ -47,7 +48,8 @@ final class TopicLists {
         private volatile String problem = "";
         private volatile boolean made;
 
-        private SharedFilter(Expression expression) {
+        private SharedFilter(Expression expression, WorkingMemory.Account charged) {
+            this.charged = charged;
             this.expression = expression;
         }
 
@@ -89,10 +91,12 @@ final class TopicLists {
     static final class TopicList {
         private final Map<String, SharedFilter> filters;
         private final long bytes;
+        private final WorkingMemory.Account charged;
         // Guarded by the lists.
         private int uses;
 
-        private TopicList(Map<String, SharedFilter> filters) {
+        private TopicList(Map<String, SharedFilter> filters, WorkingMemory.Account charged) {
+            this.charged = charged;
             this.filters = filters;
             this.bytes = filters.keySet().stream()
                     .mapToLong(topic -> TOPIC_BYTES + topic.length())
@@ -108,16 +112,18 @@ final class TopicLists {
     /**
      * Keeps a list for one more client: {@link #release} it once.
      *
+     * @param user whose share is charged for the list and the filters that no other client has yet
      * @param topics with what is wanted of each
      * @return empty if there is no room for it
      */
-    synchronized Optional<TopicList> keep(Map<String, Expression> topics) {
+    synchronized Optional<TopicList> keep(String user, Map<String, Expression> topics) {
+        WorkingMemory.Account share = memory.of(user);
         Map<String, SharedFilter> shared = new HashMap<>();
         for (Map.Entry<String, Expression> topic : topics.entrySet()) {
             SharedFilter filter = filters.get(topic.getValue());
             if (filter == null) {
-                filter = new SharedFilter(topic.getValue());
-                if (!memory.take(filter.bytes())) {
+                filter = new SharedFilter(topic.getValue(), share);
+                if (!share.take(filter.bytes())) {
                     shared.values().forEach(this::release);
                     return Optional.empty();
                 }
@@ -128,8 +134,8 @@ final class TopicLists {
         }
         TopicList list = lists.get(shared);
         if (list == null) {
-            list = new TopicList(Map.copyOf(shared));
-            if (!memory.take(list.bytes)) {
+            list = new TopicList(Map.copyOf(shared), share);
+            if (!share.take(list.bytes)) {
                 shared.values().forEach(this::release);
                 return Optional.empty();
             }
@@ -144,7 +150,7 @@ final class TopicLists {
     synchronized void release(TopicList list) {
         if (--list.uses == 0) {
             lists.remove(list.filters);
-            memory.giveBack(list.bytes);
+            list.charged.giveBack(list.bytes);
             list.filters.values().forEach(this::release);
         }
     }
@@ -152,7 +158,7 @@ final class TopicLists {
     private void release(SharedFilter filter) {
         if (--filter.uses == 0) {
             filters.remove(filter.expression);
-            memory.giveBack(filter.bytes());
+            filter.charged.giveBack(filter.bytes());
         }
     }
 }

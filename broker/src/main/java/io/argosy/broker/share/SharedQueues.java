@@ -69,6 +69,7 @@ public final class SharedQueues implements LeaderCall.OfRequest<ShareQueuesReque
     private final TopicUse uses;
     private final Leadership leadership;
     private final Timers timers;
+    private final int readersOfAllMax;
 
     private final Map<Key, Sharing> sharings = new HashMap<>();
     private boolean leading;
@@ -77,6 +78,11 @@ public final class SharedQueues implements LeaderCall.OfRequest<ShareQueuesReque
     private BiPredicate<String, TopicView> sharedBefore = (group, topic) -> false;
 
     public SharedQueues(Topics topics, Groups groups, TopicUse uses, Leadership leadership, Timers timers) {
+        this(topics, groups, uses, leadership, timers, READERS_OF_ALL_MAX);
+    }
+
+    SharedQueues(Topics topics, Groups groups, TopicUse uses, Leadership leadership, Timers timers, int readersOfAllMax) {
+        this.readersOfAllMax = readersOfAllMax;
         this.topics = topics;
         this.groups = groups;
         this.uses = uses;
@@ -131,8 +137,9 @@ public final class SharedQueues implements LeaderCall.OfRequest<ShareQueuesReque
     private void ask(CallContext context, Key key, ShareQueuesRequest asked, ResponseSink sink) {
         Optional<TopicView> topic = topics.topic(key.topic);
         Sharing known = sharings.get(key);
+        String user = context.identity().user();
         if (known == null || !known.has(asked.getMember())) {
-            Optional<String> full = full(key, known == null ? 0 : known.size());
+            Optional<String> full = full(key, user, known == null ? 0 : known.size());
             if (full.isPresent()) {
                 sink.refuse(Code.TOO_MANY_REQUESTS, full.get());
                 return;
@@ -147,21 +154,30 @@ public final class SharedQueues implements LeaderCall.OfRequest<ShareQueuesReque
         Answer answer = new Answer(sink);
         sharing.ask(
                 new Sharing.Question(
-                        asked.getMember(), asked.getSequence(), asked.getStrategy(), held, wait(context, asked)),
+                        asked.getMember(), user, asked.getSequence(), asked.getStrategy(), held, wait(context, asked)),
                 answer);
         sink.onCancel(() -> soon(() -> sharing.forget(answer)));
     }
 
-    private Optional<String> full(Key key, int readers) {
+    private Optional<String> full(Key key, String user, int readers) {
         if (readers >= READERS_MAX) {
             return Optional.of("group " + key.group + " has " + READERS_MAX + " consumers in topic " + key.topic
                     + " already, which is the limit: close some");
         }
         int all = sharings.values().stream().mapToInt(Sharing::size).sum();
-        return all < READERS_OF_ALL_MAX
-                ? Optional.empty()
-                : Optional.of("the broker group has " + READERS_OF_ALL_MAX
-                        + " consumers that share topics already, which is the limit: close some");
+        int free = readersOfAllMax - all;
+        if (free <= 0) {
+            return Optional.of("the broker group has " + readersOfAllMax
+                    + " consumers that share topics already, which is the limit: close some");
+        }
+        // No user can have more than remains free while at least half is free.
+        if (!user.isEmpty()
+                && all >= free
+                && sharings.values().stream().mapToInt(sharing -> sharing.sizeOf(user)).sum() >= free) {
+            return Optional.of("user '" + user + "' has used up its share of the " + readersOfAllMax
+                    + " consumers that can share topics in this broker group: close some");
+        }
+        return Optional.empty();
     }
 
     private Sharing begin(Key key, Optional<TopicView> topic) {

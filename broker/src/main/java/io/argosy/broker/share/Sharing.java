@@ -38,12 +38,14 @@ final class Sharing {
     }
 
     /**
+     * @param user empty if the member has no access key
      * @param sequence rises with each question of the member
      * @param held what it reads
      */
-    record Question(String member, long sequence, ShareStrategy strategy, BitSet held, Duration patience) {}
+    record Question(String member, String user, long sequence, ShareStrategy strategy, BitSet held, Duration patience) {}
 
     private static final class Member {
+        private String user = "";
         private long sequence;
         private ShareStrategy strategy = ShareStrategy.SHARE_STICKY;
         /** What it said it reads. */
@@ -85,6 +87,15 @@ final class Sharing {
         return members.size();
     }
 
+    /** Returns the number of members that belong to the user. */
+    int sizeOf(String user) {
+        int size = 0;
+        for (Member member : members.values()) {
+            size += member.user.equals(user) ? 1 : 0;
+        }
+        return size;
+    }
+
     boolean has(String member) {
         return members.containsKey(member);
     }
@@ -98,6 +109,7 @@ final class Sharing {
         }
         give(member, member.said);
         member.stopTimers();
+        member.user = question.user;
         member.sequence = question.sequence;
         member.said = question.held;
         member.waiting = Optional.of(answer);

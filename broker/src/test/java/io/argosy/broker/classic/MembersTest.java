@@ -20,8 +20,10 @@ import io.argosy.proto.v1.LockQueuesResponse;
 import io.argosy.proto.v1.SoughtPlaces;
 import io.argosy.proto.v1.WatchMembersRequest;
 import io.argosy.proto.v1.WatchMembersResponse;
+import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Resource;
 import io.argosy.raft.ReplicaId;
+import io.argosy.wire.access.Identity;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,13 +36,15 @@ import org.junit.jupiter.api.Test;
 final class MembersTest {
 
     private static final Duration MOMENT = Duration.ofMillis(1);
+    private static final int WAITING_MAX = 100;
 
     private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
     private final ManualTimers timers = new ManualTimers();
     private final Terms terms = new Terms();
     private final TopicUse uses = new TopicUse(leader.topics, Access.OPEN);
-    private final Members members = new Members(uses, terms, timers);
+    private final Members members = new Members(uses, terms, timers, WAITING_MAX);
     private final QueueLocks locks = new QueueLocks(uses, terms, timers, members.published());
+    private Identity caller = Identity.NONE;
 
     static final class Terms implements Leadership {
         private final List<Runnable> listeners = new ArrayList<>();
@@ -77,7 +81,7 @@ final class MembersTest {
         LeaderUnderTest.Answer answer = new LeaderUnderTest.Answer();
         long deadlineNanos = timers.nanoTime() + Duration.ofSeconds(30).toNanos();
         LeaderCall.reading(parser, call)
-                .handle(new CallContext("client", "JAVA", "", "", "", deadlineNanos), request.toByteString(), answer);
+                .handle(new CallContext("client", caller, "", "JAVA", "", "", "", deadlineNanos, 0), request.toByteString(), answer);
         timers.advance(MOMENT);
         return answer;
     }
@@ -206,5 +210,73 @@ final class MembersTest {
                                 .setQueueId(queueId))
                         .build());
         return LockQueuesResponse.parseFrom(answer.bytes().get(0)).getLockedList();
+    }
+
+    /** Returns whether the call is waiting or was answered with a member list. */
+    private boolean isAccepted(String group, String member, int waitMillis) throws InvalidProtocolBufferException {
+        LeaderUnderTest.Answer answer = call(
+                WatchMembersRequest.parser(),
+                members,
+                WatchMembersRequest.newBuilder()
+                        .setGroup(resource(group))
+                        .setMember(member)
+                        .setConnection("connection")
+                        .addKnown(member)
+                        .setWaitMillis(waitMillis)
+                        .build());
+        return !answer.completed
+                || WatchMembersResponse.parseFrom(answer.bytes().get(0)).getStatus().getCode() == Code.OK;
+    }
+
+    @Test
+    void oneUserGetsAboutHalfOfTheWaitingCalls() throws Exception {
+        caller = new Identity("greedy", "");
+        int accepted = 0;
+        while (accepted < WAITING_MAX && isAccepted("g", "a", 20_000)) {
+            accepted++;
+        }
+
+        assertThat(accepted).isBetween(WAITING_MAX / 2, WAITING_MAX * 2 / 3);
+        caller = new Identity("modest", "");
+        assertThat(isAccepted("other", "a", 20_000)).isTrue();
+    }
+
+    @Test
+    void oneUserGetsAboutHalfOfTheMembersAndKeepsThoseThatItHas() throws Exception {
+        String longId = "m".repeat(512 * 999); // It counts as 1,000 members.
+        caller = new Identity("greedy", "");
+        int accepted = 0;
+        while (accepted < 100 && isAccepted("g" + accepted, longId, 0)) {
+            accepted++;
+        }
+
+        assertThat(accepted * 1000).isBetween(Members.CONNECTIONS_MAX / 2, Members.CONNECTIONS_MAX * 2 / 3);
+        assertThat(isAccepted("g0", longId, 0)).isTrue();
+        caller = new Identity("modest", "");
+        assertThat(isAccepted("other", "a", 0)).isTrue();
+
+        timers.advance(Members.SILENCE.plus(MOMENT));
+        caller = new Identity("greedy", "");
+        assertThat(isAccepted("later", longId, 0)).isTrue();
+    }
+
+    @Test
+    void oneUserGetsAboutHalfOfTheLocksAndCanRenewThem() throws Exception {
+        leader.commit(new CreateTopic(1, "wide", 256, Duration.ofDays(3)));
+        String longId = "m".repeat(256 * 999); // Each of its locks counts as 1,000.
+        caller = new Identity("greedy", "");
+        int locked = 0;
+        while (locked < 200 && !lock(longId, "wide", locked).isEmpty()) {
+            locked++;
+        }
+
+        assertThat(locked * 1000).isBetween(QueueLocks.LOCKS_MAX / 2, QueueLocks.LOCKS_MAX * 2 / 3);
+        caller = new Identity("modest", "");
+        assertThat(lock(longId + "2", "wide", 255)).containsExactly(0);
+        caller = new Identity("greedy", "");
+        assertThat(lock(longId, "wide", 0)).containsExactly(0);
+
+        timers.advance(QueueLocks.HELD.plusSeconds(1));
+        assertThat(lock(longId, "wide", 254)).containsExactly(0);
     }
 }

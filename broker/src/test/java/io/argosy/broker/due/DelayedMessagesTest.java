@@ -521,6 +521,25 @@ class DelayedMessagesTest implements Leadership {
     }
 
     @Test
+    void theOpenTransactionsOfOneUserDelayNoCheckOfAnother() {
+        raise();
+        WorkingMemory.Account account = memory.of(Use.PRODUCER_QUESTIONS);
+        account.takeAnyway(memory.maxBytes() / 2 - 10L * OpenTransactions.TRANSACTION_BYTES);
+        OrphanChecks checks = checks();
+        leader.user = "greedy";
+        for (int i = 0; i < 20; i++) {
+            half("m" + i);
+        }
+        leader.user = "modest";
+        half(halfMessage("other").setTopic(Resource.newBuilder().setName("others")));
+        pass(OrphanChecks.FIRST_MILLIS);
+
+        assertThat(questions(checks, report(List.of("bills", "others"), List.of())))
+                .extracting(ProducerQuestion::getUser)
+                .containsExactly("greedy", "greedy", "greedy", "greedy", "greedy", "modest");
+    }
+
+    @Test
     void onlyWhatAProducerGotCountsAsAsked() {
         raise();
         OrphanChecks checks = checks();

@@ -7,6 +7,7 @@ import io.argosy.broker.group.Lease;
 import io.argosy.broker.group.QueueProgress;
 import io.argosy.broker.leader.WorkingMemory;
 import io.argosy.broker.leader.WorkingMemory.Use;
+import io.argosy.wire.session.ClientKey;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -83,6 +84,34 @@ class LongBacklogsTest extends SubscriptionAlone {
 
     private long base() {
         return subscription.held.progress(0).orElseThrow().base();
+    }
+
+    @Test
+    void aUserThatNeverAcknowledgesLeavesMemoryForTheMessagesOfOthers() {
+        memory = new WorkingMemory(4000L * HeldMessages.BYTES); // 2,000 messages can be in flight.
+        Subscription ofGreedy = subscription(false);
+        subscription = ofGreedy;
+        for (int i = 0; i < 30; i++) {
+            take(ClientKey.of("greedy", "c"), Filter.ALL, 100);
+        }
+        subscription = subscription(false);
+        for (int i = 0; i < 30; i++) {
+            take(ClientKey.of("modest", "c"), Filter.ALL, 100);
+        }
+
+        assertThat(ofGreedy.held.count()).isEqualTo(1000);
+        assertThat(subscription.held.count()).isEqualTo(500);
+
+        take(ClientKey.of("third", "c"), Filter.ALL, 100);
+        ofGreedy.close();
+        subscription.close();
+        subscription = subscription(false);
+        for (int i = 0; i < 30; i++) {
+            take(ClientKey.of("modest", "c"), Filter.ALL, 100);
+        }
+        assertThat(subscription.held.count())
+                .as("the charge moved to the user that received last, and ended with the subscription")
+                .isEqualTo(1000);
     }
 
     @Test

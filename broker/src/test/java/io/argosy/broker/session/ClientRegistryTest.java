@@ -531,4 +531,20 @@ class ClientRegistryTest {
 
         assertThat(listed).hasSize(25_000);
     }
+
+    @Test
+    void theFiltersOfOneUserLeaveMemoryForThoseOfOthers() {
+        Leader leader = new Leader(400_000);
+        for (int i = 0; i < 100; i++) {
+            subscribe(ClientKey.of("greedy", "c" + i), 5, "a" + i + " = ");
+        }
+        leader.hear(true);
+        long ofGreedy = leader.memory.bytes();
+
+        subscribe(ClientKey.of("modest", "c"), 20, "b = ");
+        leader.hear(false);
+
+        assertThat(ofGreedy).isBetween(90_000L, 100_000L);
+        assertThat(leader.memory.bytes()).isGreaterThan(ofGreedy + 10_000);
+    }
 }

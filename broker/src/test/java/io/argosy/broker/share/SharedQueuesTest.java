@@ -20,6 +20,7 @@ import io.argosy.proto.v1.ShareQueuesRequest;
 import io.argosy.proto.v1.ShareQueuesResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.raft.ReplicaId;
+import io.argosy.wire.access.Identity;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -34,12 +35,14 @@ import org.junit.jupiter.api.Test;
 final class SharedQueuesTest {
 
     private static final Duration MOMENT = Duration.ofMillis(1);
+    private static final int READERS_OF_ALL_MAX = SharedQueues.READERS_MAX + 10;
 
     private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
     private final ManualTimers timers = new ManualTimers();
     private final Terms terms = new Terms();
     private final Set<String> groups = new HashSet<>();
     private boolean logHasAllSharers = true;
+    private Identity caller = Identity.NONE;
     private final SharedQueues shared = new SharedQueues(
             leader.topics,
             new SharedQueues.Groups(() -> List.copyOf(groups), () -> logHasAllSharers, (group, sink, action) -> {
@@ -48,7 +51,8 @@ final class SharedQueuesTest {
             }),
             new TopicUse(leader.topics, Access.OPEN),
             terms,
-            timers);
+            timers,
+            READERS_OF_ALL_MAX);
 
     private static final class Terms implements Leadership {
         private final List<Runnable> listeners = new ArrayList<>();
@@ -94,7 +98,7 @@ final class SharedQueuesTest {
         LeaderUnderTest.Answer answer = new LeaderUnderTest.Answer();
         long deadlineNanos = timers.nanoTime() + Duration.ofSeconds(3).toNanos();
         LeaderCall.reading(ShareQueuesRequest.parser(), shared)
-                .handle(new CallContext("client", "JAVA", "", "", "", deadlineNanos), request, answer);
+                .handle(new CallContext("client", caller, "", "JAVA", "", "", "", deadlineNanos, 0), request, answer);
         timers.advance(MOMENT);
         return answer;
     }
@@ -251,6 +255,21 @@ final class SharedQueuesTest {
                         .setLeaving(true))))
                 .isEmpty();
         assertThat(ask("one more").bytes()).isEmpty();
+    }
+
+    @Test
+    void oneUserGetsHalfOfTheReadersOfAllGroups() {
+        ShareQueuesRequest.Builder request =
+                ShareQueuesRequest.newBuilder().setTopic("orders").setMember("a");
+        caller = new Identity("greedy", "");
+        for (int i = 0; i < READERS_OF_ALL_MAX / 2; i++) {
+            ask(request.setGroup("g" + i / 10).setMember("m" + i));
+        }
+
+        assertThat(response(ask(request.setGroup("more"))).getStatus().getMessage())
+                .contains("user 'greedy' has used up its share");
+        caller = new Identity("modest", "");
+        assertThat(queues(ask(request.setGroup("other")))).hasSize(4);
     }
 
     private void alter(int queues, TopicPermission permission) {

@@ -62,7 +62,7 @@ final class SharingTest {
             later(
                     20,
                     () -> leader.ask(
-                            new Sharing.Question(name, asked, ShareStrategy.SHARE_STICKY, held, Duration.ofSeconds(2)),
+                            new Sharing.Question(name, "", asked, ShareStrategy.SHARE_STICKY, held, Duration.ofSeconds(2)),
                             answer));
             timers.schedule(Duration.ofSeconds(3).toNanos(), () -> again(asked));
         }
@@ -235,7 +235,7 @@ final class SharingTest {
 
     private void ask(String member, long sequence, BitSet held, Consumer<BitSet> answers) {
         leader.ask(
-                new Sharing.Question(member, sequence, ShareStrategy.SHARE_STICKY, held, Duration.ofSeconds(2)),
+                new Sharing.Question(member, "", sequence, ShareStrategy.SHARE_STICKY, held, Duration.ofSeconds(2)),
                 new Sharing.Answer() {
                     @Override
                     public void read(BitSet queues) {
