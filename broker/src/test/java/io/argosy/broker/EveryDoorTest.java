@@ -14,7 +14,6 @@ import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.argosy.broker.due.RecallHandle;
 import io.argosy.broker.feature.Feature;
-import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AlterTopicRequest;
@@ -58,8 +57,6 @@ import io.argosy.proto.v1.RedriveRequest;
 import io.argosy.proto.v1.ReplaceSettingsRequest;
 import io.argosy.proto.v1.SealSecretRequest;
 import io.argosy.proto.v1.SeekGroupRequest;
-import io.argosy.proto.v1.SettingsStamp;
-import io.argosy.proto.v1.SettingsTable;
 import io.argosy.proto.v1.SpreadTopicRequest;
 import io.argosy.proto.v1.UndeleteRequest;
 import io.argosy.proto.v1.User;
@@ -82,7 +79,6 @@ import io.argosy.proto.v2.SubscriptionEntry;
 import io.argosy.proto.v2.SyncLiteSubscriptionRequest;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.server.config.HostPort;
-import io.argosy.wire.access.SecretKeeper;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.batch.CompactBatchBuilder;
 import io.argosy.wire.grpc.PeerEndpoints;
@@ -102,7 +98,6 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -216,17 +211,7 @@ class EveryDoorTest {
                         .getStatus()
                         .getCode())
                 .isEqualTo(AdminCode.ADMIN_CODE_OK);
-        SettingsTable table = SettingsTable.newBuilder()
-                .setStamp(SettingsStamp.newBuilder()
-                        .setClusterId(ByteString.copyFrom(new byte[16]))
-                        .setEra(1)
-                        .setHome("g1")
-                        .setVersion(1))
-                .setContent(settings().toByteString())
-                .build();
-        assertThat(admin.replaceSettings(ReplaceSettingsRequest.newBuilder()
-                                .setTable(table)
-                                .build())
+        assertThat(admin.replaceSettings(AccessSettings.replacement(settings(), 1))
                         .getStatus()
                         .getCode())
                 .isEqualTo(AdminCode.ADMIN_CODE_OK);
@@ -245,19 +230,11 @@ class EveryDoorTest {
     }
 
     private ClusterSettings settings() throws Exception {
-        SecureRandom random = new SecureRandom();
-        SecretKeeper keeper = SecretKeeper.fresh(random);
-        ClusterSettings.Builder settings = ClusterSettings.newBuilder()
-                .setAccess(AccessMode.ACCESS_MODE_ON)
-                .addAllLockedKeys(keeper.lockedWith(ClusterSecret.load(cluster.secretFile), random));
-        for (Who who : Who.values()) {
-            if (who.isUser()) {
-                settings.addUsers(User.newBuilder()
-                        .setName(who.name())
-                        .setSuperuser(who == Who.SUPERUSER)
-                        .addSecrets(keeper.seal(SECRET.getBytes(StandardCharsets.UTF_8), random)));
-            }
-        }
+        List<User.Builder> users = Stream.of(Who.values())
+                .filter(Who::isUser)
+                .map(who -> User.newBuilder().setName(who.name()).setSuperuser(who == Who.SUPERUSER))
+                .toList();
+        ClusterSettings.Builder settings = AccessSettings.withUsers(ClusterSecret.load(cluster.secretFile), SECRET, users);
         for (String resource : List.of("topic:orders", "group:billing", "cluster")) {
             settings.addGrants(grant(Who.WATCHER, GrantedAction.GRANTED_ACTION_DESCRIBE, resource))
                     .addGrants(grant(Who.MANAGER, GrantedAction.GRANTED_ACTION_MANAGE, resource));

@@ -95,6 +95,20 @@ final class LocalCluster implements AutoCloseable {
         }
     }
 
+    /** As {@link #start(Path, int)}, with one replica whose feature level rises no further than to this one. */
+    static LocalCluster startHeldAt(Path folder, int level) throws Exception {
+        Files.writeString(Files.createDirectories(dataFolder(folder, 1)).resolve("feature-hold"), level + "\n");
+        LocalCluster cluster = create(folder, 1, RaftConfig.Limits.DEFAULT, SMALL_SEGMENTS, new FileSystemDisk());
+        try {
+            cluster.featureLevelMin = level;
+            cluster.awaitLeader();
+            return cluster;
+        } catch (RuntimeException e) {
+            cluster.close();
+            throw e;
+        }
+    }
+
     /** As {@link #start(Path, int)}, with other settings, on another disk, and at whatever feature level. */
     static LocalCluster create(
             Path folder, int replicas, RaftConfig.Limits limits, RaftConfig.Storage storage, Disk disk)

@@ -1,6 +1,5 @@
 package io.argosy.broker;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -9,17 +8,13 @@ import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.SendReceipt;
-import io.argosy.proto.v1.AccessMode;
-import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.User;
-import io.argosy.wire.access.SecretKeeper;
 import io.argosy.wire.auth.ClusterSecret;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,20 +45,16 @@ class QuotasTest {
     @BeforeAll
     static void start() throws Exception {
         cluster = LocalCluster.start(folder, 1);
-        SecureRandom random = new SecureRandom();
-        SecretKeeper keeper = SecretKeeper.fresh(random);
-        ClusterSettings.Builder settings = ClusterSettings.newBuilder()
-                .setAccess(AccessMode.ACCESS_MODE_ON)
-                .addAllLockedKeys(keeper.lockedWith(ClusterSecret.load(cluster.secretFile), random));
-        for (User.Builder user : List.of(
+        List<User.Builder> users = List.of(
                 User.newBuilder().setName("noisy").setMessagesIn(5),
                 User.newBuilder().setName("quiet").setMessagesIn(1_000_000),
                 User.newBuilder().setName("streams").setMessagesIn(20).setMessagesOut(20),
                 User.newBuilder().setName("eager").setMessagesIn(5),
-                User.newBuilder().setName("narrow").setConnections(1))) {
-            settings.addUsers(user.setSuperuser(true).addSecrets(keeper.seal(SECRET.getBytes(UTF_8), random)));
-        }
-        new SharedTable(cluster, 1).replace(settings.build());
+                User.newBuilder().setName("narrow").setConnections(1));
+        users.forEach(user -> user.setSuperuser(true));
+        new SharedTable(cluster, 1)
+                .replace(AccessSettings.withUsers(ClusterSecret.load(cluster.secretFile), SECRET, users)
+                        .build());
         // The first official client in a JVM is slow, so a patient one begins.
         OfficialOrders quiet = new OfficialOrders(cluster.endpoints(), "quiet", SECRET);
         try (Producer producer = quiet.producer()) {
@@ -125,26 +116,29 @@ class QuotasTest {
         try (ArgosyClient client = client("streams");
                 io.argosy.client.Producer producer = client.producer().build();
                 PullConsumer consumer = client.pullConsumer("pullers").build()) {
-            // A stream brings a batch at a time: the first may be as large as it is.
-            for (int round = 0; round < 3; round++) {
-                List<CompletableFuture<SendReceipt>> sent = new ArrayList<>();
-                for (int i = 0; i < 25; i++) {
-                    sent.add(producer.sendAsync(Message.of("streamed", new byte[10])));
+            // A slow machine pays off the quota's debt between two batches, so each round has twice as many messages.
+            int round = 25;
+            do {
+                assertThat(round).as("the streams are never slowed").isLessThan(1000);
+                for (int batch = 0; batch < 3; batch++) {
+                    List<CompletableFuture<SendReceipt>> sent = new ArrayList<>();
+                    for (int i = 0; i < round; i++) {
+                        sent.add(producer.sendAsync(Message.of("streamed", new byte[10])));
+                    }
+                    sent.forEach(CompletableFuture::join);
                 }
-                for (CompletableFuture<SendReceipt> each : sent) {
-                    each.join();
+                if (round == 25) {
+                    consumer.assignTopic("streamed");
                 }
-            }
-            assertThat(count("slowed", "streams", "messages-in")).isPositive();
-
-            consumer.assignTopic("streamed");
-            List<Object> read = new ArrayList<>();
-            await().atMost(PATIENCE).until(() -> {
-                read.addAll(consumer.poll(Duration.ofSeconds(1)));
-                return read.size() >= 75;
-            });
-            assertThat(read).hasSize(75);
-            assertThat(count("slowed", "streams", "messages-out")).isPositive();
+                int expected = 3 * round;
+                List<Object> read = new ArrayList<>();
+                await().atMost(PATIENCE).until(() -> {
+                    read.addAll(consumer.poll(Duration.ofSeconds(1)));
+                    return read.size() >= expected;
+                });
+                assertThat(read).hasSize(expected);
+                round *= 2;
+            } while (count("slowed", "streams", "messages-in") == 0 || count("slowed", "streams", "messages-out") == 0);
         }
     }
 

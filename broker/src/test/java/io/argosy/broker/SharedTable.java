@@ -3,7 +3,6 @@ package io.argosy.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.protobuf.ByteString;
 import io.argosy.broker.feature.Feature;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.ClusterSettings;
@@ -11,7 +10,6 @@ import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.DescribeSettingsRequest;
 import io.argosy.proto.v1.ReplaceSettingsRequest;
 import io.argosy.proto.v1.SettingsStamp;
-import io.argosy.proto.v1.SettingsTable;
 import java.time.Duration;
 
 /** What the whole cluster shares, as an operator changes it; for a cluster of one broker group. */
@@ -35,20 +33,9 @@ final class SharedTable {
                 .until(() -> admin.describeReplica(DescribeReplicaRequest.getDefaultInstance())
                                 .getFeatureLevelInForce()
                         == Feature.LEVEL_KNOWN);
-        SettingsStamp stamp = SettingsStamp.newBuilder()
-                .setClusterId(ByteString.copyFrom(new byte[16]))
-                .setEra(1)
-                .setHome("g1")
-                .setVersion(++version)
-                .build();
-        assertThat(admin.replaceSettings(ReplaceSettingsRequest.newBuilder()
-                                .setTable(SettingsTable.newBuilder()
-                                        .setStamp(stamp)
-                                        .setContent(settings.toByteString()))
-                                .build())
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(AdminCode.ADMIN_CODE_OK);
+        ReplaceSettingsRequest request = AccessSettings.replacement(settings, ++version);
+        SettingsStamp stamp = request.getTable().getStamp();
+        assertThat(admin.replaceSettings(request).getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
         for (int replica = 1; replica <= replicas; replica++) {
             var each = cluster.admin(replica);
             await().atMost(PATIENCE)

@@ -3,13 +3,11 @@ package io.argosy.broker;
 import static io.argosy.proto.v1.GrantedAction.GRANTED_ACTION_MANAGE;
 import static io.argosy.proto.v1.GrantedAction.GRANTED_ACTION_PUBLISH;
 import static io.argosy.proto.v1.GrantedAction.GRANTED_ACTION_SUBSCRIBE;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.EveryDoorTest.Who;
-import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
@@ -28,9 +26,6 @@ import io.argosy.proto.v1.ListChangesRequest;
 import io.argosy.proto.v1.NoteKind;
 import io.argosy.proto.v1.NotedChange;
 import io.argosy.proto.v1.PurgeTopicRequest;
-import io.argosy.proto.v1.ReplaceSettingsRequest;
-import io.argosy.proto.v1.SettingsStamp;
-import io.argosy.proto.v1.SettingsTable;
 import io.argosy.proto.v1.UndeleteRequest;
 import io.argosy.proto.v1.User;
 import io.argosy.proto.v2.Code;
@@ -41,13 +36,11 @@ import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.proto.v2.UpdateOffsetRequest;
-import io.argosy.wire.access.SecretKeeper;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.SecureRandom;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -85,18 +78,7 @@ final class TenantIsolationTest {
     void start() throws Exception {
         one = new BrokerOfFile(folder);
         port = one.channel(one.broker.clientAddress());
-        SettingsTable table = SettingsTable.newBuilder()
-                .setStamp(SettingsStamp.newBuilder()
-                        .setClusterId(ByteString.copyFrom(new byte[16]))
-                        .setEra(1)
-                        .setHome("g1")
-                        .setVersion(1))
-                .setContent(settings().toByteString())
-                .build();
-        assertOk(one.admin()
-                .replaceSettings(
-                        ReplaceSettingsRequest.newBuilder().setTable(table).build())
-                .getStatus());
+        assertOk(one.admin().replaceSettings(AccessSettings.replacement(settings(), 1)).getStatus());
         await().atMost(BrokerOfFile.PATIENCE)
                 .ignoreExceptions()
                 .until(() -> send(Who.SUPERUSER, "orders").getCode() == Code.OK);
@@ -108,12 +90,7 @@ final class TenantIsolationTest {
     }
 
     private ClusterSettings settings() {
-        SecureRandom random = new SecureRandom();
-        SecretKeeper keeper = SecretKeeper.fresh(random);
-        ClusterSettings.Builder settings = ClusterSettings.newBuilder()
-                .setAccess(AccessMode.ACCESS_MODE_ON)
-                .addAllLockedKeys(keeper.lockedWith(one.secret, random));
-        for (User.Builder user : List.of(
+        List<User.Builder> users = List.of(
                 user(Who.SUPERUSER).setSuperuser(true),
                 user(Who.MANAGER).setRemotingAdminDisabled(true),
                 user(Who.WRITER).setTopics(2),
@@ -121,9 +98,8 @@ final class TenantIsolationTest {
                 user(Who.WATCHER).setBytesOut(1),
                 user(Who.WITHOUT_RIGHTS),
                 User.newBuilder().setName("searcher"),
-                User.newBuilder().setName("viewer"))) {
-            settings.addUsers(user.addSecrets(keeper.seal(EveryDoorTest.SECRET.getBytes(UTF_8), random)));
-        }
+                User.newBuilder().setName("viewer"));
+        ClusterSettings.Builder settings = AccessSettings.withUsers(one.secret, EveryDoorTest.SECRET, users);
         for (String reader : List.of("searcher", "viewer", Who.READER.name(), Who.WATCHER.name())) {
             settings.addGrants(grant(reader, GRANTED_ACTION_SUBSCRIBE, "topic:orders"));
         }

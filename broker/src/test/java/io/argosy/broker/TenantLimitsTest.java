@@ -6,7 +6,6 @@ import static io.argosy.wire.classic.RemotingSocket.REPLY;
 import static io.argosy.wire.classic.RemotingSocket.SEND;
 import static io.argosy.wire.classic.RemotingSocket.properties;
 import static io.argosy.wire.classic.RemotingSocket.sendFields;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,7 +13,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import io.argosy.broker.EveryDoorTest.Who;
 import io.argosy.broker.publish.CompactBatches;
-import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.BulkGrpc;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.FetchRequest;
@@ -32,7 +30,6 @@ import io.argosy.proto.v2.PullMessageResponse;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SubscriptionEntry;
 import io.argosy.proto.v2.TelemetryCommand;
-import io.argosy.wire.access.SecretKeeper;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.batch.BodyCodec;
 import io.argosy.wire.batch.CompactBatchBuilder;
@@ -51,7 +48,6 @@ import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -87,22 +83,17 @@ class TenantLimitsTest {
     @BeforeAll
     static void start() throws Exception {
         cluster = LocalCluster.start(folder, 1);
-        SecureRandom random = new SecureRandom();
-        SecretKeeper keeper = SecretKeeper.fresh(random);
-        ClusterSettings.Builder settings = ClusterSettings.newBuilder()
-                .setAccess(AccessMode.ACCESS_MODE_ON)
-                .addAllLockedKeys(keeper.lockedWith(ClusterSecret.load(cluster.secretFile), random))
+        ClusterSettings.Builder settings = AccessSettings.withUsers(
+                        ClusterSecret.load(cluster.secretFile),
+                        EveryDoorTest.SECRET,
+                        List.of(
+                                User.newBuilder().setName(Who.SUPERUSER.name()).setSuperuser(true),
+                                User.newBuilder().setName(Who.WITHOUT_RIGHTS.name()),
+                                User.newBuilder().setName(THROTTLED.name()).setBytesIn(1)))
                 .addGrants(Grant.newBuilder()
                         .setUser(THROTTLED.name())
                         .setAction(GrantedAction.GRANTED_ACTION_PUBLISH)
                         .setResource("topic:*"));
-        for (Who who : List.of(Who.SUPERUSER, Who.WITHOUT_RIGHTS, THROTTLED)) {
-            settings.addUsers(User.newBuilder()
-                    .setName(who.name())
-                    .setSuperuser(who == Who.SUPERUSER)
-                    .setBytesIn(who == THROTTLED ? 1 : 0)
-                    .addSecrets(keeper.seal(EveryDoorTest.SECRET.getBytes(UTF_8), random)));
-        }
         new SharedTable(cluster, 1).replace(settings.build());
         channel = ManagedChannelBuilder.forTarget(
                         cluster.broker(1).clientAddress().toString())

@@ -17,7 +17,6 @@ import io.argosy.proto.v1.ListMissingRightsResponse;
 import io.argosy.proto.v1.MissingRight;
 import io.argosy.proto.v1.ReplaceSettingsRequest;
 import io.argosy.proto.v1.ReplaceSettingsResponse;
-import io.argosy.proto.v1.SettingsTable;
 import io.argosy.wire.access.AccessTable;
 import io.argosy.wire.access.SettingsRules;
 import java.time.InstantSource;
@@ -51,9 +50,25 @@ record SettingsCommands(AdminParts parts, InstantSource clock) {
         if (call.lacks(Feature.SHARED_SETTINGS)) {
             return;
         }
-        Optional<String> problem = problem(request.getTable());
+        if (!SettingsTables.isWhole(request.getTable().getStamp())) {
+            call.refuse(
+                    AdminCode.ADMIN_CODE_INVALID_ARGUMENT,
+                    "the cluster settings in the request are invalid: they have no cluster ID or no version");
+            return;
+        }
+        ClusterSettings next;
+        try {
+            next = ClusterSettings.parseFrom(request.getTable().getContent());
+        } catch (InvalidProtocolBufferException e) {
+            call.refuse(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, "the cluster settings cannot be read: " + e.getMessage());
+            return;
+        }
+        Optional<String> problem = SettingsRules.problem(next);
         if (problem.isPresent()) {
             call.refuse(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, problem.get());
+            return;
+        }
+        if (SettingsRules.addsTenantLimits(current(), next) && call.lacks(Feature.TENANT_LIMITS)) {
             return;
         }
         ReplaceSettings command = SettingsTables.command(
@@ -67,16 +82,12 @@ record SettingsCommands(AdminParts parts, InstantSource clock) {
                         .build());
     }
 
-    private Optional<String> problem(SettingsTable table) {
-        if (!SettingsTables.isWhole(table.getStamp())) {
-            return Optional.of(
-                    "the cluster settings in the request are invalid: they have no cluster ID or no version");
-        }
-        try {
-            return SettingsRules.problem(ClusterSettings.parseFrom(table.getContent()));
-        } catch (InvalidProtocolBufferException e) {
-            return Optional.of("the cluster settings cannot be read: " + e.getMessage());
-        }
+    private ClusterSettings current() {
+        return parts.state()
+                .settings()
+                .current()
+                .flatMap(SettingsCommands::content)
+                .orElse(ClusterSettings.getDefaultInstance());
     }
 
     void missing(ListMissingRightsRequest request, OperatorCall<ListMissingRightsResponse> call) {
@@ -93,11 +104,7 @@ record SettingsCommands(AdminParts parts, InstantSource clock) {
 
     void describeCaller(DescribeCallerRequest request, OperatorCall<DescribeCallerResponse> call) {
         Operator operator = Operator.current();
-        ClusterSettings settings = parts.state()
-                .settings()
-                .current()
-                .flatMap(SettingsCommands::content)
-                .orElse(ClusterSettings.getDefaultInstance());
+        ClusterSettings settings = current();
         call.answer(DescribeCallerResponse.newBuilder()
                 .setStatus(AdminAnswers.OK)
                 .setUser(operator.user())

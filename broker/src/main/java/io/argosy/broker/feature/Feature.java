@@ -80,6 +80,9 @@ public enum Feature {
     /** A user can have quotas on topics and consumer groups, and administrative remoting requests can be disabled. */
     TENANT_LIMITS(13, "quotas on topics and consumer groups, and the remoting-admin setting"),
 
+    /** The reply address in a request of a remoting client is signed, and names the broker group. */
+    SIGNED_REPLY_ADDRESSES(13, "signed reply addresses"),
+
     /** Offset message IDs of remoting clients name the topic, and mark delayed and half messages. */
     OFFSET_IDS_WITH_TOPIC(13, "offset message IDs that name their topic"),
 

@@ -1,6 +1,8 @@
 package io.argosy.broker.rpc;
 
 import io.argosy.broker.access.ClientRights;
+import io.argosy.broker.feature.Feature;
+import io.argosy.broker.feature.FeatureLevel;
 import io.argosy.broker.leader.Caller;
 import io.argosy.broker.leader.Refusal;
 import io.argosy.broker.leader.Timers;
@@ -29,14 +31,16 @@ public final class RemotingProducerGate implements ProducerGate {
     private final ClientRights rights;
     private final UserQuotas quotas;
     private final ClusterSecret secret;
+    private final FeatureLevel features;
     private final Timers timers;
 
     private record Producer(String clientId, Identity identity, String address) implements Caller {}
 
-    public RemotingProducerGate(ClientRights rights, UserQuotas quotas, ClusterSecret secret, Timers timers) {
+    public RemotingProducerGate(ClientRights rights, UserQuotas quotas, ClusterSecret secret, FeatureLevel features, Timers timers) {
         this.rights = rights;
         this.quotas = quotas;
         this.secret = secret;
+        this.features = features;
         this.timers = timers;
     }
 
@@ -72,6 +76,11 @@ public final class RemotingProducerGate implements ProducerGate {
     @Override
     public List<byte[]> replyKeys() {
         return secret.derive("reply addresses");
+    }
+
+    @Override
+    public boolean signsReplyAddresses() {
+        return features.isOn(Feature.SIGNED_REPLY_ADDRESSES);
     }
 
     private Optional<UserQuota> quotaOf(String user) {

@@ -19,7 +19,6 @@ import io.argosy.proto.v1.ReplaceSettingsRequest;
 import io.argosy.proto.v1.SettingsStamp;
 import io.argosy.proto.v1.SettingsTable;
 import io.argosy.proto.v1.User;
-import io.argosy.wire.access.Quota;
 import io.argosy.wire.access.SecretKeeper;
 import io.argosy.wire.access.SettingsRules;
 import io.argosy.wire.auth.ClusterSecret;
@@ -296,9 +295,9 @@ final class SharedSettings {
         }
     }
 
-    /** Older replicas store these user settings without knowing them, so only the command can reject the change. */
+    /** The home group checks only its own feature level, and not at all if it runs an older version. */
     private static void requireEnforced(ClusterSettings before, ClusterSettings next, List<Part> parts) {
-        if (tenantLimits(before).containsAll(tenantLimits(next))) {
+        if (!SettingsRules.addsTenantLimits(before, next)) {
             return;
         }
         for (Part part : parts) {
@@ -309,22 +308,6 @@ final class SharedSettings {
                         + " has not reached. Upgrade all its replicas, then run 'argosy raft features --raise'");
             }
         }
-    }
-
-    /** Returns one element for each such setting that a user has. */
-    private static Set<String> tenantLimits(ClusterSettings settings) {
-        Set<String> limits = new HashSet<>();
-        for (User user : settings.getUsersList()) {
-            if (user.getRemotingAdminDisabled()) {
-                limits.add(user.getName() + " remoting-admin");
-            }
-            for (Quota quota : List.of(Quota.TOPICS, Quota.GROUPS)) {
-                if (quota.of(user) != 0) {
-                    limits.add(user.getName() + " " + quota.text(quota.of(user)));
-                }
-            }
-        }
-        return limits;
     }
 
     private ClusterSettings edited(ClusterSettings before, Edit edit, Set<ByteString> sealed) {

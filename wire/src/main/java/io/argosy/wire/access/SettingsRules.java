@@ -6,6 +6,7 @@ import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.User;
 import io.argosy.wire.name.Namespaces;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -63,5 +64,29 @@ public final class SettingsRules {
                 ? Optional.of("users and permissions take " + settings.getSerializedSize() + " bytes, at most "
                         + BYTES_MAX + " are allowed: one permission on topic:NAME* can replace many")
                 : Optional.empty();
+    }
+
+    /**
+     * Returns whether a change sets a quota on topics or consumer groups, or disables administrative remoting requests.
+     * Replicas below feature level 13 would store these settings and ignore them.
+     */
+    public static boolean addsTenantLimits(ClusterSettings before, ClusterSettings next) {
+        return !tenantLimits(before).containsAll(tenantLimits(next));
+    }
+
+    /** Returns one element for each such setting that a user has. */
+    private static Set<String> tenantLimits(ClusterSettings settings) {
+        Set<String> limits = new HashSet<>();
+        for (User user : settings.getUsersList()) {
+            if (user.getRemotingAdminDisabled()) {
+                limits.add(user.getName() + " remoting-admin");
+            }
+            for (Quota quota : List.of(Quota.TOPICS, Quota.GROUPS)) {
+                if (quota.of(user) != 0) {
+                    limits.add(user.getName() + " " + quota.text(quota.of(user)));
+                }
+            }
+        }
+        return limits;
     }
 }

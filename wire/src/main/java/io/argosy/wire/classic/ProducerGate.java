@@ -27,6 +27,11 @@ public interface ProducerGate {
             public List<byte[]> replyKeys() {
                 return List.of(key);
             }
+
+            @Override
+            public boolean signsReplyAddresses() {
+                return true;
+            }
         };
     }
 
@@ -44,4 +49,7 @@ public interface ProducerGate {
 
     /** Returns the keys that sign reply addresses, oldest first. All brokers of a cluster have the same keys. */
     List<byte[]> replyKeys();
+
+    /** Returns false while the broker group can have replicas that do not know signed addresses or its reply topic. */
+    boolean signsReplyAddresses();
 }

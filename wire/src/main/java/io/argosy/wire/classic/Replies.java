@@ -23,7 +23,7 @@ final class Replies {
     Replies(ClassicClients clients, ProducerGate gate, InstantSource clock) {
         this.clients = clients;
         this.gate = gate;
-        this.addresses = new ReplyAddresses(gate::replyKeys);
+        this.addresses = new ReplyAddresses(gate::replyKeys, gate::signsReplyAddresses);
         this.clock = clock;
     }
 

@@ -2,16 +2,15 @@ package io.argosy.wire.classic;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.security.GeneralSecurityException;
+import io.argosy.wire.auth.Hmac;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Creates and verifies the address to which a reply is sent, which a request carries in {@code REPLY_TO_CLIENT}.
@@ -19,6 +18,8 @@ import javax.crypto.spec.SecretKeySpec;
  * <p>The address of a client with a user is {@code argosy-user=USER;token=TOKEN;CLIENT}. The token is a signature of the
  * user, the client ID and the request's correlation ID, so only a consumer that has read the request can reply. The
  * address of a client without a user is its client ID.
+ *
+ * <p>During a rolling upgrade, addresses have no token, because older replicas would take it for a part of the client ID.
  */
 final class ReplyAddresses {
 
@@ -27,14 +28,18 @@ final class ReplyAddresses {
             Pattern.compile(USER + "([^;]*);(?:token=([0-9a-f]+);)?(.*)", Pattern.DOTALL);
 
     private static final String CORRELATION_ID = "CORRELATION_ID";
-    private static final String ALGORITHM = "HmacSHA256";
     private static final int TOKEN_BYTES = 16;
 
     private final Supplier<List<byte[]>> keys;
+    private final BooleanSupplier signs;
 
-    /** @param keys oldest first; there are two while the cluster secret is rotated */
-    ReplyAddresses(Supplier<List<byte[]>> keys) {
+    /**
+     * @param keys oldest first; there are two while the cluster secret is rotated
+     * @param signs whether addresses get a token and need one
+     */
+    ReplyAddresses(Supplier<List<byte[]>> keys, BooleanSupplier signs) {
         this.keys = keys;
+        this.signs = signs;
     }
 
     /** Replaces the client ID in a request with a reply address. A forwarded request keeps its address. */
@@ -42,8 +47,10 @@ final class ReplyAddresses {
         String client = properties.get(Properties.REPLY_TO);
         if (client != null && !user.isEmpty() && !client.startsWith(USER)) {
             // During a rotation, some brokers do not have the newer key yet.
-            String token = token(keys.get().get(0), new ClientName(user, client), properties);
-            properties.put(Properties.REPLY_TO, USER + user + ";token=" + token + ';' + client);
+            String token = signs.getAsBoolean()
+                    ? "token=" + token(keys.get().get(0), new ClientName(user, client), properties) + ';'
+                    : "";
+            properties.put(Properties.REPLY_TO, USER + user + ';' + token + client);
         }
     }
 
@@ -63,6 +70,9 @@ final class ReplyAddresses {
             return new ClientName("", address);
         }
         ClientName client = new ClientName(parts.group(1), parts.group(3));
+        if (!signs.getAsBoolean()) {
+            return client;
+        }
         byte[] given = String.valueOf(parts.group(2)).getBytes(UTF_8);
         if (keys.get().stream()
                 .noneMatch(key ->
@@ -78,12 +88,6 @@ final class ReplyAddresses {
     private static String token(byte[] key, ClientName client, Map<String, String> properties) {
         // No property value contains this separator.
         String signed = String.join("\2", client.user(), client.name(), properties.getOrDefault(CORRELATION_ID, ""));
-        try {
-            Mac mac = Mac.getInstance(ALGORITHM);
-            mac.init(new SecretKeySpec(key, ALGORITHM));
-            return HexFormat.of().formatHex(mac.doFinal(signed.getBytes(UTF_8)), 0, TOKEN_BYTES);
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JVM lacks " + ALGORITHM, e);
-        }
+        return HexFormat.of().formatHex(Hmac.SHA256.sign(key, signed.getBytes(UTF_8)), 0, TOKEN_BYTES);
     }
 }

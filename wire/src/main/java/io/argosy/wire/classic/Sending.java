@@ -71,7 +71,7 @@ final class Sending {
             ProducerGate gate,
             InstantSource clock) {
         this.gate = gate;
-        this.replyAddresses = new ReplyAddresses(gate::replyKeys);
+        this.replyAddresses = new ReplyAddresses(gate::replyKeys, gate::signsReplyAddresses);
         this.unpacker = new SendUnpacker(new ExpansionLimit(() -> TimeUnit.MILLISECONDS.toNanos(clock.millis())));
         this.tickets = tickets;
         this.retries = new Retries(clock, senders::fresh);
@@ -119,8 +119,13 @@ final class Sending {
                         : "");
         boolean ordered = routes.isFifo(fullTopic);
         SendRequestBuilder messages = new SendRequestBuilder();
-        Consumer<StoredForm.Sent> convert = each -> messages.add(
-                ReplyTopics.withBrokerGroup(StoredForm.store(each, ordered, nowMillis), each.properties(), routes));
+        Consumer<StoredForm.Sent> convert = each -> {
+            var message = StoredForm.store(each, ordered, nowMillis);
+            messages.add(
+                    gate.signsReplyAddresses()
+                            ? ReplyTopics.withBrokerGroup(message, each.properties(), routes)
+                            : message);
+        };
         if (batch) {
             unpacker.split(request, sent, convert);
         } else {

@@ -24,12 +24,12 @@ class ReplyRoutingTest {
 
     private static Map<String, String> signed(String user, Map<String, String> sent, byte[]... keys) {
         Map<String, String> properties = new HashMap<>(sent);
-        new ReplyAddresses(() -> List.of(keys)).sign(user, properties);
+        new ReplyAddresses(() -> List.of(keys), () -> true).sign(user, properties);
         return properties;
     }
 
     private static ClientName verified(Map<String, String> reply, byte[]... keys) {
-        return new ReplyAddresses(() -> List.of(keys)).verify(reply);
+        return new ReplyAddresses(() -> List.of(keys), () -> true).verify(reply);
     }
 
     @Test

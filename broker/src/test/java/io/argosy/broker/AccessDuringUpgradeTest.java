@@ -1,0 +1,97 @@
+package io.argosy.broker;
+
+import static io.argosy.wire.classic.RemotingSocket.HEARTBEAT;
+import static io.argosy.wire.classic.RemotingSocket.PULL;
+import static io.argosy.wire.classic.RemotingSocket.REPLY;
+import static io.argosy.wire.classic.RemotingSocket.SEND;
+import static io.argosy.wire.classic.RemotingSocket.properties;
+import static io.argosy.wire.classic.RemotingSocket.sendFields;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.User;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.classic.RemotingSocket;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Access control in a broker group that is held at feature level 10, because it can still have older replicas. */
+@Timeout(120)
+class AccessDuringUpgradeTest {
+
+    private static final String SECRET = "s3cret";
+
+    @TempDir
+    private static Path folder;
+
+    private static LocalCluster cluster;
+
+    @BeforeAll
+    static void start() throws Exception {
+        cluster = LocalCluster.startHeldAt(folder, 10);
+        assertThat(store(User.newBuilder(), 1).getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    private static AdminStatus store(User.Builder user, long version) throws Exception {
+        ClusterSettings settings = AccessSettings.withUsers(
+                        ClusterSecret.load(cluster.secretFile),
+                        SECRET,
+                        List.of(user.setName("bank").setSuperuser(true)))
+                .build();
+        return cluster.admin(1)
+                .replaceSettings(AccessSettings.replacement(settings, version))
+                .getStatus();
+    }
+
+    private static RemotingSocket connect() throws IOException {
+        return new RemotingSocket(cluster.broker(1).clientAddress().port(), "bank", SECRET);
+    }
+
+    @Test
+    void theBrokerRejectsUserSettingsThatOlderReplicasWouldIgnore() throws Exception {
+        for (User.Builder user : List.of(
+                User.newBuilder().setRemotingAdminDisabled(true),
+                User.newBuilder().setTopics(5),
+                User.newBuilder().setGroups(5))) {
+            AdminStatus status = store(user, 2);
+
+            assertThat(status.getCode()).isEqualTo(AdminCode.ADMIN_CODE_FAILED_PRECONDITION);
+            assertThat(status.getMessage()).contains("feature level 13");
+        }
+        assertThat(store(User.newBuilder().setConnections(50), 2).getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
+    }
+
+    @Test
+    void replyAddressesHaveTheFormatOfOlderReplicas() throws Exception {
+        String address = "argosy-user=bank;host@7";
+        try (RemotingSocket requester = connect();
+                RemotingSocket replier = connect()) {
+            requester.call(HEARTBEAT, Map.of(), "{\"clientID\":\"host@7\"}");
+            String request = properties(Map.of("REPLY_TO_CLIENT", "host@7", "CORRELATION_ID", "c1"));
+            requester.call(SEND, sendFields("questions", "properties", request), "why");
+            Map<String, String> pull =
+                    Map.of("consumerGroup", "g", "topic", "questions", "queueId", "0", "queueOffset", "0");
+
+            assertThat(replier.call(PULL, pull, "").body().toStringUtf8()).contains("REPLY_TO_CLIENT\1" + address);
+
+            replier.send(
+                    REPLY, Map.of("properties", request.replace("host@7", address)), ByteString.copyFromUtf8("because"));
+            assertThat(requester.next().body().toStringUtf8()).isEqualTo("because");
+        }
+    }
+}

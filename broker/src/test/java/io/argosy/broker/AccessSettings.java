@@ -1,0 +1,45 @@
+package io.argosy.broker;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v1.AccessMode;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.ReplaceSettingsRequest;
+import io.argosy.proto.v1.SettingsStamp;
+import io.argosy.proto.v1.SettingsTable;
+import io.argosy.proto.v1.User;
+import io.argosy.wire.access.SecretKeeper;
+import io.argosy.wire.auth.ClusterSecret;
+import java.security.SecureRandom;
+import java.util.List;
+
+/** Builds the cluster settings of tests with access control. */
+final class AccessSettings {
+
+    private AccessSettings() {}
+
+    /** Returns settings with access control on, in which all users have the same secret. */
+    static ClusterSettings.Builder withUsers(ClusterSecret clusterSecret, String userSecret, List<User.Builder> users) {
+        SecureRandom random = new SecureRandom();
+        SecretKeeper keeper = SecretKeeper.fresh(random);
+        ClusterSettings.Builder settings = ClusterSettings.newBuilder()
+                .setAccess(AccessMode.ACCESS_MODE_ON)
+                .addAllLockedKeys(keeper.lockedWith(clusterSecret, random));
+        users.forEach(user -> settings.addUsers(user.addSecrets(keeper.seal(userSecret.getBytes(UTF_8), random))));
+        return settings;
+    }
+
+    /** Returns the request that stores this version of the settings in the broker group g1. */
+    static ReplaceSettingsRequest replacement(ClusterSettings settings, long version) {
+        return ReplaceSettingsRequest.newBuilder()
+                .setTable(SettingsTable.newBuilder()
+                        .setStamp(SettingsStamp.newBuilder()
+                                .setClusterId(ByteString.copyFrom(new byte[16]))
+                                .setEra(1)
+                                .setHome("g1")
+                                .setVersion(version))
+                        .setContent(settings.toByteString()))
+                .build();
+    }
+}
