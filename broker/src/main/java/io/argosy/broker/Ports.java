@@ -219,7 +219,8 @@ final class Ports {
                 () -> admin.join().forUsers(),
                 // Older leaders and replicas take some of their requests for others.
                 () -> state.features().lacks(Feature.USERS_OF_CLIENTS),
-                new RemotingProducerGate(replica.rights, replica.quotas, replica.ground.secret, state.features(), replica.timers));
+                new RemotingProducerGate(
+                        replica.rights, replica.quotas, replica.ground.secret, state.features(), replica.timers));
     }
 
     /** Calls of operators, which end by themselves. */

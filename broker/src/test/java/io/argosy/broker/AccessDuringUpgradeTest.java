@@ -90,7 +90,9 @@ class AccessDuringUpgradeTest {
             assertThat(replier.call(PULL, pull, "").body().toStringUtf8()).contains("REPLY_TO_CLIENT\1" + address);
 
             replier.send(
-                    REPLY, Map.of("properties", request.replace("host@7", address)), ByteString.copyFromUtf8("because"));
+                    REPLY,
+                    Map.of("properties", request.replace("host@7", address)),
+                    ByteString.copyFromUtf8("because"));
             assertThat(requester.next().body().toStringUtf8()).isEqualTo("because");
         }
     }

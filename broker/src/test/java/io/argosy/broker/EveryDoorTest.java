@@ -234,7 +234,8 @@ class EveryDoorTest {
                 .filter(Who::isUser)
                 .map(who -> User.newBuilder().setName(who.name()).setSuperuser(who == Who.SUPERUSER))
                 .toList();
-        ClusterSettings.Builder settings = AccessSettings.withUsers(ClusterSecret.load(cluster.secretFile), SECRET, users);
+        ClusterSettings.Builder settings =
+                AccessSettings.withUsers(ClusterSecret.load(cluster.secretFile), SECRET, users);
         for (String resource : List.of("topic:orders", "group:billing", "cluster")) {
             settings.addGrants(grant(Who.WATCHER, GrantedAction.GRANTED_ACTION_DESCRIBE, resource))
                     .addGrants(grant(Who.MANAGER, GrantedAction.GRANTED_ACTION_MANAGE, resource));

@@ -14,6 +14,7 @@ import io.argosy.broker.waiting.WaitingMessages;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
+import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.RaiseFeaturesRequest;
 import io.argosy.proto.v2.Message;
 import io.argosy.raft.RaftConfig.Flush;
@@ -50,14 +51,15 @@ final class GoldenFoldersTest {
      * The replicas' time when a folder is reopened, whatever the date of the machine. It must be later than the end of
      * every lease in the newest folder.
      */
-    private static final Instant REOPENED_AT = Instant.parse("2026-12-26T18:00:00Z");
+    private static final Instant REOPENED_AT = Instant.parse("2026-12-26T23:00:00Z");
 
     enum Written {
         LEVEL_1_FSYNC("level-1/fsync", Flush.FSYNC),
         LEVEL_1_ASYNC("level-1/async", Flush.ASYNC),
         LEVEL_5("level-5/fsync", Flush.FSYNC),
         LEVEL_7("level-7/fsync", Flush.FSYNC),
-        LEVEL_10("level-10/fsync", Flush.FSYNC);
+        LEVEL_10("level-10/fsync", Flush.FSYNC),
+        LEVEL_13("level-13/fsync", Flush.FSYNC);
 
         private final String name;
         private final Flush flush;
@@ -145,6 +147,26 @@ final class GoldenFoldersTest {
                     .extracting(QueueView::inFlight)
                     .containsExactly(2L);
             assertThat(state.topics().deleted()).extracting(TopicView::name).containsExactly("drafts");
+        }
+    }
+
+    @Test
+    void level13KeepsAckTimeoutsRedrivenMessagesAndTenantLimits() throws Exception {
+        unpack(Written.LEVEL_13);
+        try (StoppedReplica replica = open(2, Flush.FSYNC)) {
+            List<String> view = replica.view();
+            ReplicatedState state = replica.replicated();
+
+            assertThat(state.features().inForce()).isEqualTo(13);
+            assertThat(state.progress().settings("clerks").ackTimeout()).contains(GoldenLevel13Features.ACK_TIMEOUT);
+            assertThat(view)
+                    .filteredOn(line -> line.startsWith("message claims"))
+                    .hasSize(2);
+            assertThat(ClusterSettings.parseFrom(
+                                    state.settings().current().orElseThrow().content())
+                            .getUsersList())
+                    .anyMatch(
+                            user -> user.getTopics() == 5 && user.getGroups() == 6 && user.getRemotingAdminDisabled());
         }
     }
 

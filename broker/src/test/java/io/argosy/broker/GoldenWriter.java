@@ -138,6 +138,7 @@ final class GoldenWriter {
             await().atMost(PATIENCE).until(() -> cluster.awaitLeader() == 2);
             newer.store();
             level10.store();
+            new GoldenLevel13Features(writer, cluster).store();
         }
         if (flush == Flush.FSYNC) {
             writer.takeBack(disk);

@@ -78,7 +78,9 @@ final class TenantIsolationTest {
     void start() throws Exception {
         one = new BrokerOfFile(folder);
         port = one.channel(one.broker.clientAddress());
-        assertOk(one.admin().replaceSettings(AccessSettings.replacement(settings(), 1)).getStatus());
+        assertOk(one.admin()
+                .replaceSettings(AccessSettings.replacement(settings(), 1))
+                .getStatus());
         await().atMost(BrokerOfFile.PATIENCE)
                 .ignoreExceptions()
                 .until(() -> send(Who.SUPERUSER, "orders").getCode() == Code.OK);

@@ -60,7 +60,8 @@ record SettingsCommands(AdminParts parts, InstantSource clock) {
         try {
             next = ClusterSettings.parseFrom(request.getTable().getContent());
         } catch (InvalidProtocolBufferException e) {
-            call.refuse(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, "the cluster settings cannot be read: " + e.getMessage());
+            call.refuse(
+                    AdminCode.ADMIN_CODE_INVALID_ARGUMENT, "the cluster settings cannot be read: " + e.getMessage());
             return;
         }
         Optional<String> problem = SettingsRules.problem(next);

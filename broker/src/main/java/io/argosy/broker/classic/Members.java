@@ -178,7 +178,8 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
             this.member = details.id();
             this.details = details;
             this.share = share;
-            this.slots = 1 + (connection.length() + member.length() + details.address().length()) / SLOT_CHARS;
+            this.slots = 1
+                    + (connection.length() + member.length() + details.address().length()) / SLOT_CHARS;
             share.takeAnyway(slots);
         }
 

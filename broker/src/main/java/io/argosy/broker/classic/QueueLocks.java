@@ -97,7 +97,8 @@ public final class QueueLocks implements LeaderCall.OfRequest<LockQueuesRequest>
     }
 
     /** @param there numbers of the queues in the request that exist */
-    private void serve(ByteBudget share, String group, LockQueuesRequest request, Set<Integer> there, ResponseSink sink) {
+    private void serve(
+            ByteBudget share, String group, LockQueuesRequest request, Set<Integer> there, ResponseSink sink) {
         Leadership.View view = leadership.view();
         if (!view.self()) {
             sink.notLeader();
@@ -114,7 +115,10 @@ public final class QueueLocks implements LeaderCall.OfRequest<LockQueuesRequest>
             releaseEverywhere(expired);
         }
         Owner caller = new Owner(
-                request.getMember(), groups.membership(group).setOf(request.getMember()), nowNanos + HELD.toNanos(), share);
+                request.getMember(),
+                groups.membership(group).setOf(request.getMember()),
+                nowNanos + HELD.toNanos(),
+                share);
         // All queues that one request locked have the same owner, which is compared only once.
         IdentityHashMap<Owner, Boolean> excluded = new IdentityHashMap<>();
         Predicate<Owner> excludes = owner -> excluded.computeIfAbsent(owner, caller::excludes);

@@ -166,7 +166,8 @@ public final class Subscription implements HeldMessages.Chooser {
     public enum Shortage {
         NONE("there is none"),
         HOLDS_ALL_IT_MAY("it has reached its limit of in-flight messages"),
-        MEMORY_FOR_HELD("the leader's memory for the in-flight messages of all groups is exhausted, or the user's share of it"),
+        MEMORY_FOR_HELD(
+                "the leader's memory for the in-flight messages of all groups is exhausted, or the user's share of it"),
         MEMORY_FOR_BACKLOG("the leader has no memory left to track the messages that follow unacknowledged ones");
 
         /** For operators. */

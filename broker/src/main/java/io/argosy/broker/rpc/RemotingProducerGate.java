@@ -36,7 +36,8 @@ public final class RemotingProducerGate implements ProducerGate {
 
     private record Producer(String clientId, Identity identity, String address) implements Caller {}
 
-    public RemotingProducerGate(ClientRights rights, UserQuotas quotas, ClusterSecret secret, FeatureLevel features, Timers timers) {
+    public RemotingProducerGate(
+            ClientRights rights, UserQuotas quotas, ClusterSecret secret, FeatureLevel features, Timers timers) {
         this.rights = rights;
         this.quotas = quotas;
         this.secret = secret;

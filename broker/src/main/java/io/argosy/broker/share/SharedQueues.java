@@ -81,7 +81,8 @@ public final class SharedQueues implements LeaderCall.OfRequest<ShareQueuesReque
         this(topics, groups, uses, leadership, timers, READERS_OF_ALL_MAX);
     }
 
-    SharedQueues(Topics topics, Groups groups, TopicUse uses, Leadership leadership, Timers timers, int readersOfAllMax) {
+    SharedQueues(
+            Topics topics, Groups groups, TopicUse uses, Leadership leadership, Timers timers, int readersOfAllMax) {
         this.readersOfAllMax = readersOfAllMax;
         this.topics = topics;
         this.groups = groups;
@@ -173,7 +174,10 @@ public final class SharedQueues implements LeaderCall.OfRequest<ShareQueuesReque
         // No user can have more than remains free while at least half is free.
         if (!user.isEmpty()
                 && all >= free
-                && sharings.values().stream().mapToInt(sharing -> sharing.sizeOf(user)).sum() >= free) {
+                && sharings.values().stream()
+                                .mapToInt(sharing -> sharing.sizeOf(user))
+                                .sum()
+                        >= free) {
             return Optional.of("user '" + user + "' has used up its share of the " + readersOfAllMax
                     + " consumers that can share topics in this broker group: close some");
         }

@@ -42,7 +42,8 @@ final class Sharing {
      * @param sequence rises with each question of the member
      * @param held what it reads
      */
-    record Question(String member, String user, long sequence, ShareStrategy strategy, BitSet held, Duration patience) {}
+    record Question(
+            String member, String user, long sequence, ShareStrategy strategy, BitSet held, Duration patience) {}
 
     private static final class Member {
         private String user = "";

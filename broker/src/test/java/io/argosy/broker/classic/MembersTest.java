@@ -81,7 +81,10 @@ final class MembersTest {
         LeaderUnderTest.Answer answer = new LeaderUnderTest.Answer();
         long deadlineNanos = timers.nanoTime() + Duration.ofSeconds(30).toNanos();
         LeaderCall.reading(parser, call)
-                .handle(new CallContext("client", caller, "", "JAVA", "", "", "", deadlineNanos, 0), request.toByteString(), answer);
+                .handle(
+                        new CallContext("client", caller, "", "JAVA", "", "", "", deadlineNanos, 0),
+                        request.toByteString(),
+                        answer);
         timers.advance(MOMENT);
         return answer;
     }
@@ -225,7 +228,10 @@ final class MembersTest {
                         .setWaitMillis(waitMillis)
                         .build());
         return !answer.completed
-                || WatchMembersResponse.parseFrom(answer.bytes().get(0)).getStatus().getCode() == Code.OK;
+                || WatchMembersResponse.parseFrom(answer.bytes().get(0))
+                                .getStatus()
+                                .getCode()
+                        == Code.OK;
     }
 
     @Test

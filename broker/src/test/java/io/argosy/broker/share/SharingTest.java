@@ -62,7 +62,8 @@ final class SharingTest {
             later(
                     20,
                     () -> leader.ask(
-                            new Sharing.Question(name, "", asked, ShareStrategy.SHARE_STICKY, held, Duration.ofSeconds(2)),
+                            new Sharing.Question(
+                                    name, "", asked, ShareStrategy.SHARE_STICKY, held, Duration.ofSeconds(2)),
                             answer));
             timers.schedule(Duration.ofSeconds(3).toNanos(), () -> again(asked));
         }

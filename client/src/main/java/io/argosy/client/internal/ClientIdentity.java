@@ -100,7 +100,8 @@ public final class ClientIdentity {
     }
 
     static String signature(String secretKey, String dateTime) {
-        byte[] code = Hmac.SHA1.sign(secretKey.getBytes(StandardCharsets.UTF_8), dateTime.getBytes(StandardCharsets.UTF_8));
+        byte[] code =
+                Hmac.SHA1.sign(secretKey.getBytes(StandardCharsets.UTF_8), dateTime.getBytes(StandardCharsets.UTF_8));
         return HexFormat.of().withUpperCase().formatHex(code);
     }
 

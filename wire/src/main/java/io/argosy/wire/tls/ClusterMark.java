@@ -24,7 +24,6 @@ import javax.net.ssl.SSLEngine;
  */
 final class ClusterMark {
 
-
     /**
      * One for each key, of which a secret file with a byte order mark has up to three. Of the arc for UUIDs, which need
      * no registration (ITU-T X.667).

@@ -155,7 +155,10 @@ class FramesOnTheWayTest {
         ClientConnection connection;
         try (TestDoor.Client client = door.connect()) {
             client.ask(HEARTBEAT, Map.of(), "{\"clientID\":\"a\"}");
-            connection = door.clients.connected(new ClientName("", "a")).orElseThrow().client();
+            connection = door.clients
+                    .connected(new ClientName("", "a"))
+                    .orElseThrow()
+                    .client();
         }
         AtomicInteger reads = new AtomicInteger();
         EmbeddedChannel channel = new EmbeddedChannel(
