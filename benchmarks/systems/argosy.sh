@@ -3,8 +3,10 @@
 # Variants: fsync (default), async (flush: async).
 . "$(dirname "$0")/common.sh"
 unset ARGOSY_SECRET_FILE ARGOSY_ENDPOINTS
-work=$BENCH_WORK/argosy base=24300
-cluster() { local verb=$1; shift; "$home/scripts/cluster.sh" "$verb" "$@" --dir "$work" --base-port "$base"; }
+work=$BENCH_WORK/argosy base=24300 checkout=$home
+# BENCH_BASELINE names another built checkout. Its servers and its client run with this checkout's load generator.
+if [ -n "${BENCH_BASELINE:-}" ]; then work=$BENCH_WORK/baseline base=24500 checkout=$BENCH_BASELINE; fi
+cluster() { local verb=$1; shift; "$checkout/scripts/cluster.sh" "$verb" "$@" --dir "$work" --base-port "$base"; }
 export ARGOSY_PROFILE=none ARGOSY_ENDPOINTS=127.0.0.1:$base ARGOSY_SECRET_FILE=$work/cluster.secret
 if [ -f "$work/variant" ]; then ARGOSY_FLUSH=$(cat "$work/variant"); export ARGOSY_FLUSH; fi
 
@@ -33,7 +35,7 @@ case ${1:-} in
   leader) cluster leader ;;
   bench)
     shift
-    path=$home/cli/target/argosy-cli/lib/* own=(-O "opsPorts=$((base + 13)),$((base + 23)),$((base + 33))")
+    path=$(bench_path):$checkout/cli/target/argosy-cli/lib/* own=(-O "opsPorts=$((base + 13)),$((base + 23)),$((base + 33))")
     case " $* " in
       *" --driver official "*)
         path="$(bench_path):$BENCH_WORK/official/classes:$BENCH_WORK/official/lib/*"

@@ -28,7 +28,8 @@ transaction.state.log.min.isr=2
 share.coordinator.state.topic.replication.factor=3
 auto.create.topics.enable=false
 # So that the disk lasts: what topics keep is bounded by the driver.
-log.retention.check.interval.ms=10000
+# Segments are deleted promptly, so that the deletion does not slow down another system's run.
+log.retention.check.interval.ms=1000
 log.segment.delete.delay.ms=1000
 EOF
   if [ "$(cat "$work/variant")" = fsync ]; then echo log.flush.interval.messages=1 >>"$work/conf/$n.properties"; fi

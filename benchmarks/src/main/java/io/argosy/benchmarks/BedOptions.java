@@ -148,7 +148,7 @@ final class BedOptions {
     /** Runs it and tells the result. */
     int run(Map<String, String> parameters, Measurement measurement) throws Exception {
         Timing timing = new Timing(duration(warmUpSeconds), duration(seconds), duration(sliceSeconds));
-        Meter meter = new Meter(pids());
+        Meter meter = meter();
         try (Driver opened = open(Map.of());
                 Bed bed = new Bed(
                         opened, meter, timing, Optional.ofNullable(control).map(Control::new))) {
@@ -171,6 +171,10 @@ final class BedOptions {
         if (results != null) {
             ResultFolder.append(results, line.json());
         }
+    }
+
+    Meter meter() {
+        return new Meter(pids());
     }
 
     Timing timing() {

@@ -2,7 +2,7 @@ package io.argosy.benchmarks;
 
 import picocli.CommandLine;
 
-/** {@code argosy bench} for scripts/bench.sh: without the rest of the command line, and with its plan. */
+/** {@code argosy bench} for the benchmark scripts, with the additional commands that only they use. */
 public final class BenchMain {
 
     private BenchMain() {}
@@ -14,6 +14,8 @@ public final class BenchMain {
         // Clients of other systems leave threads running that are no daemons.
         System.exit(new CommandLine(new BenchCommand())
                 .addSubcommand(new PlanCommand())
+                .addSubcommand(new CompareCommand())
+                .addSubcommand(new WorkerCommand())
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .execute(args));
     }

@@ -65,6 +65,7 @@ final class Load {
     private final AtomicLong next = new AtomicLong();
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean over;
+    private volatile boolean finishing;
 
     private Load(Shape shape, List<Sender> senders, Counters counters) {
         this.shape = shape;
@@ -179,7 +180,7 @@ final class Load {
     }
 
     private boolean ended(long number) {
-        return over || (shape.limit > 0 && number >= shape.limit);
+        return over || finishing || (shape.limit > 0 && number >= shape.limit);
     }
 
     private byte[] body(long number, long dueNanos) {
@@ -201,6 +202,12 @@ final class Load {
             sender.flush();
         }
         requireAcknowledged();
+    }
+
+    /** Stops sending, and waits for the outcome of the messages in flight. Their failures are counted. */
+    void finish() throws Exception {
+        finishing = true;
+        awaitLimit();
     }
 
     /** Fails if not one message was acknowledged, with the reason: figures would say nothing. */

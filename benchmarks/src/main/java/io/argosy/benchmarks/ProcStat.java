@@ -16,6 +16,8 @@ final class ProcStat {
 
     private static final double TICKS_PER_SECOND = 100;
     private static final long KTHREADD = 2;
+    private static final int IO_WAIT_FIELD = 5;
+    private static final int STEAL_FIELD = 8;
 
     private final Path proc;
 
@@ -42,12 +44,17 @@ final class ProcStat {
                 .filter(process -> process.parent != KTHREADD)
                 .mapToDouble(Cpu::withChildren)
                 .sum();
-        return new Machine(busy, stolen());
+        return new Machine(busy, total(STEAL_FIELD));
     }
 
-    private double stolen() {
+    /** Seconds that all processors have been idle while disk I/O was outstanding, since the machine started. */
+    double ioWait() {
+        return total(IO_WAIT_FIELD);
+    }
+
+    private double total(int field) {
         try (Stream<String> lines = Files.lines(proc.resolve("stat"))) {
-            return Double.parseDouble(lines.findFirst().orElseThrow().split("\\s+", -1)[8]) / TICKS_PER_SECOND;
+            return Double.parseDouble(lines.findFirst().orElseThrow().split("\\s+", -1)[field]) / TICKS_PER_SECOND;
         } catch (IOException e) {
             throw new UncheckedIOException("cannot read " + proc.resolve("stat"), e);
         }

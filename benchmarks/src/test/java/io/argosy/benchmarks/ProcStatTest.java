@@ -43,6 +43,11 @@ class ProcStatTest {
     }
 
     @Test
+    void ioWaitIsThatOfAllProcessors() {
+        assertThat(new ProcStat(proc).ioWait()).isEqualTo(5.0);
+    }
+
+    @Test
     void userAndSystemTimeOfAProcessAreAddedWhateverItsName() {
         assertThat(new ProcStat(proc).process(17)).hasValue(4.0);
     }

@@ -20,13 +20,16 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
  * Apache Kafka with its own client, {@code acks=all} and idempotence on. Options: {@code lingerMillis} (5), {@code
- * batchBytes} (128 KiB), {@code bufferBytes} (64 MiB), {@code requestBytes} (1 MiB), {@code pollRecords} (500).
+ * batchBytes} (128 KiB), {@code bufferBytes} (64 MiB), {@code requestBytes} (1 MiB), {@code pollRecords} (500),
+ * {@code receiveBufferBytes} (64 KiB; -1 lets the kernel size the consumer's socket buffer), {@code assign} (false; true
+ * assigns all partitions to the consumer, which then does not wait for a group rebalance).
  */
 public final class KafkaDriver implements Driver {
 
@@ -158,12 +161,19 @@ public final class KafkaDriver implements Driver {
         properties.put("group.id", "bench-" + UUID.randomUUID());
         properties.put("auto.offset.reset", fromStart ? "earliest" : "latest");
         properties.put("max.poll.records", setup.option("pollRecords", 500));
+        properties.put("receive.buffer.bytes", setup.option("receiveBufferBytes", 65_536));
         AtomicBoolean over = new AtomicBoolean();
         Thread thread = new Thread(
                 () -> {
                     try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(
                             properties, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
-                        consumer.subscribe(List.of(topic));
+                        if (Boolean.parseBoolean(setup.option("assign", "false"))) {
+                            consumer.assign(consumer.partitionsFor(topic).stream()
+                                    .map(each -> new TopicPartition(topic, each.partition()))
+                                    .toList());
+                        } else {
+                            consumer.subscribe(List.of(topic));
+                        }
                         while (!over.get()) {
                             for (ConsumerRecord<byte[], byte[]> message : consumer.poll(Duration.ofMillis(200))) {
                                 receiver.accept(ByteBuffer.wrap(message.value()));

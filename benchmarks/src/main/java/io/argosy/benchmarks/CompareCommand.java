@@ -1,0 +1,177 @@
+package io.argosy.benchmarks;
+
+import io.argosy.benchmarks.Measurement.Kind;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * {@code compare}: runs a {@link Comparison} for scripts/bench-compare.sh, which documents and checks the options. It
+ * runs in the root of a checkout, and is not part of {@code argosy}.
+ */
+@Command(name = "compare", description = "Runs the published comparison and generates the pages that show it.")
+final class CompareCommand implements Callable<Integer> {
+
+    private static final Path ROOT = Path.of("").toAbsolutePath();
+    private static final double SETTLE_SECONDS_MAX = 6;
+    private static final double DISK_SECONDS = 2;
+    private static final int DISK_WRITE_BYTES = 1 << 20;
+    private static final int REPLICAS = 3;
+
+    @Option(names = "--dir", required = true)
+    private Path directory = ROOT;
+
+    @Option(names = "--commit", required = true)
+    private String commit = "";
+
+    @Option(names = "--parts", split = ",")
+    private List<Comparison.Part> parts = List.of();
+
+    @Option(names = "--baseline")
+    private @Nullable Path baseline;
+
+    @Option(names = "--rounds", defaultValue = "5")
+    private int rounds;
+
+    @Option(names = "--time-percent", defaultValue = "100")
+    private int timePercent;
+
+    @Option(names = "--publish")
+    private boolean publish;
+
+    private final Instant started = Instant.now();
+    private int failures;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        if (!parts.isEmpty()) {
+            measure();
+        }
+        ComparisonResults results = ComparisonResults.read(resultFile()).latest();
+        Path report = directory.resolve("comparison.md");
+        Files.writeString(report, new ComparisonTables(results, Language.ENGLISH).all());
+        System.out.println("\n" + new ComparisonTables(results, Language.ENGLISH).summary());
+        System.out.println("every round: " + report + ", results: " + resultFile());
+        if (publish && results.lines().stream().anyMatch(line -> line.kind() == Kind.ROUND)) {
+            BenchmarkPages.publish(ROOT, results.forPublication());
+            System.out.println("updated " + BenchmarkPages.RESULTS + ", the benchmark pages and the READMEs");
+        }
+        if (failures > 0) {
+            System.err.println(failures + " runs failed; see the logs in " + directory + ", then use --parts to retry");
+        }
+        return failures == 0 ? 0 : 1;
+    }
+
+    private void measure() throws IOException, InterruptedException {
+        double scale = timePercent / 100.0;
+        Map<String, ComparedSystem> systems = systems(seconds(SETTLE_SECONDS_MAX * scale));
+        record(Kind.MACHINE, ComparisonRow.DISK, Measurement.MACHINE, 0, Map.of(), describeMachine());
+        Callable<Double> disk = () -> DiskLimit.measure(
+                                directory,
+                                DISK_WRITE_BYTES,
+                                REPLICAS,
+                                DiskLimit.Place.WRITTEN_BEFORE,
+                                seconds(DISK_SECONDS * scale))
+                        .writerBytesPerSecond()
+                / 1e6;
+        // The script stops the clusters however this process ends, and the clients exit when their input closes.
+        new Comparison(systems, disk, new Comparison.Settings(rounds, scale), this::record).run(parts);
+    }
+
+    private Map<String, ComparedSystem> systems(Duration settleMax) {
+        Map<String, String> environment = Map.of("BENCH_WORK", directory.toString());
+        Map<String, LocalSystem.Setup> setups = new HashMap<>();
+        setups.put(Measurement.ARGOSY, setup("argosy", "fsync", environment, "argosy", false));
+        setups.put(Measurement.KAFKA, setup("kafka", "default", environment, "kafka/pids", false));
+        setups.put(Measurement.ROCKETMQ, setup("rocketmq", "dledger", environment, "rocketmq/pids", true));
+        if (baseline != null) {
+            Map<String, String> other =
+                    Map.of("BENCH_WORK", directory.toString(), "BENCH_BASELINE", baseline.toString());
+            setups.put(Measurement.BASELINE, setup("argosy", "fsync", other, "baseline", false));
+        }
+        Map<String, ComparedSystem> systems = new HashMap<>();
+        setups.forEach((name, setup) -> systems.put(name, new LocalSystem(setup, settleMax)));
+        return systems;
+    }
+
+    private LocalSystem.Setup setup(
+            String script, String variant, Map<String, String> environment, String pids, boolean suspendWhenIdle) {
+        return new LocalSystem.Setup(
+                ROOT.resolve("benchmarks/systems/" + script + ".sh"),
+                variant,
+                environment,
+                directory.resolve(pids),
+                directory.resolve("comparison-" + Path.of(pids).getName(0) + ".log"),
+                suspendWhenIdle);
+    }
+
+    private void record(
+            Kind kind,
+            ComparisonRow row,
+            String system,
+            int round,
+            Map<String, Double> figures,
+            Map<String, String> details)
+            throws IOException {
+        Map<String, Double> rounded = new TreeMap<>(figures);
+        rounded.replaceAll((name, value) -> Math.round(value * 1000) / 1000.0);
+        String invocation = started.truncatedTo(ChronoUnit.SECONDS).toString();
+        ComparisonResults.append(
+                resultFile(), new Measurement(kind, commit, invocation, row, system, round, rounded, details));
+        if (kind == Kind.FAILURE) {
+            failures++;
+        }
+        Duration elapsed = Duration.between(started, Instant.now());
+        System.out.printf(
+                Locale.ROOT,
+                "%2d:%02d %s %s %s %d %s %s%n",
+                elapsed.toMinutes(),
+                elapsed.toSecondsPart(),
+                row,
+                system,
+                kind,
+                round,
+                rounded,
+                details.isEmpty() ? "" : details);
+    }
+
+    private Map<String, String> describeMachine() throws IOException {
+        long memoryKib = Long.parseLong(procValue("meminfo", "MemTotal").replace(" kB", ""));
+        return Map.of(
+                "processor", procValue("cpuinfo", "model name"),
+                "cores", Integer.toString(Runtime.getRuntime().availableProcessors()),
+                "memoryGiB", Long.toString(Math.round(memoryKib / 1048576.0)),
+                "fileSystem", Files.getFileStore(directory).type(),
+                "kernel", System.getProperty("os.version").split("-", -1)[0],
+                "java", System.getProperty("java.version"));
+    }
+
+    /** Falls back to the architecture, because {@code /proc/cpuinfo} has no model name on ARM. */
+    private static String procValue(String file, String key) throws IOException {
+        return Files.readAllLines(Path.of("/proc", file)).stream()
+                .filter(line -> line.startsWith(key))
+                .map(line -> line.substring(line.indexOf(':') + 1).strip())
+                .findFirst()
+                .orElse(System.getProperty("os.arch"));
+    }
+
+    private Path resultFile() {
+        return directory.resolve("comparison.jsonl");
+    }
+
+    private static Duration seconds(double seconds) {
+        return Duration.ofNanos((long) (seconds * 1e9));
+    }
+}

@@ -1,0 +1,112 @@
+package io.argosy.benchmarks;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.argosy.benchmarks.Measurement.Kind;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The lines of a comparison's result file, in the order in which they were written. */
+record ComparisonResults(List<Measurement> lines) {
+
+    private static final ObjectMapper MAPPER = new ObjectMapper();
+
+    ComparisonResults {
+        lines = List.copyOf(lines);
+    }
+
+    /** A missing file has no results. */
+    static ComparisonResults read(Path file) throws IOException {
+        List<Measurement> lines = new ArrayList<>();
+        if (Files.exists(file)) {
+            for (String line : Files.readAllLines(file)) {
+                lines.add(MAPPER.readValue(line, Measurement.class));
+            }
+        }
+        return new ComparisonResults(lines);
+    }
+
+    static void append(Path file, Measurement line) throws IOException {
+        ResultFolder.append(file, MAPPER.valueToTree(line));
+    }
+
+    void write(Path file) throws IOException {
+        Files.deleteIfExists(file);
+        for (Measurement line : lines) {
+            append(file, line);
+        }
+    }
+
+    /**
+     * Keeps only the commit that was measured last, and one invocation per row: the one that completed the most
+     * rounds, or the latest of those. The figures never influence the choice.
+     */
+    ComparisonResults latest() {
+        List<Measurement> ofCommit = lines.stream()
+                .filter(line -> line.commit().equals(lines.get(lines.size() - 1).commit()))
+                .toList();
+        List<Measurement> kept = new ArrayList<>();
+        for (ComparisonRow row : ComparisonRow.values()) {
+            Map<String, List<Measurement>> invocations = new LinkedHashMap<>();
+            ofCommit.stream()
+                    .filter(line -> line.row() == row)
+                    .forEach(line -> invocations
+                            .computeIfAbsent(line.started(), started -> new ArrayList<>())
+                            .add(line));
+            invocations.values().stream()
+                    .reduce((earlier, later) -> roundCount(later) >= roundCount(earlier) ? later : earlier)
+                    .ifPresent(kept::addAll);
+        }
+        return new ComparisonResults(kept);
+    }
+
+    private static long roundCount(List<Measurement> lines) {
+        return lines.stream()
+                .filter(line -> line.kind() == Kind.ROUND && !line.system().equals(Measurement.BASELINE))
+                .count();
+    }
+
+    /** Omits the baseline, and the reasons for failures, which can contain local paths. */
+    ComparisonResults forPublication() {
+        return new ComparisonResults(lines.stream()
+                .filter(line -> !line.system().equals(Measurement.BASELINE))
+                .map(line -> line.kind() != Kind.FAILURE
+                        ? line
+                        : new Measurement(
+                                line.kind(),
+                                line.commit(),
+                                line.started(),
+                                line.row(),
+                                line.system(),
+                                line.round(),
+                                Map.of(),
+                                Map.of()))
+                .toList());
+    }
+
+    Optional<Measurement> machine() {
+        return lines.stream().filter(line -> line.kind() == Kind.MACHINE).findFirst();
+    }
+
+    List<Measurement> of(Kind kind, ComparisonRow row, String system) {
+        return lines.stream()
+                .filter(line -> line.kind() == kind
+                        && line.row() == row
+                        && line.system().equals(system))
+                .toList();
+    }
+
+    /** Empty if no round has the figure. */
+    Optional<Summary> summary(ComparisonRow row, String system, String figure) {
+        List<Double> values = new ArrayList<>();
+        for (Measurement round : of(Kind.ROUND, row, system)) {
+            Optional.ofNullable(round.figures().get(figure)).ifPresent(values::add);
+        }
+        return values.isEmpty() ? Optional.empty() : Optional.of(Summary.of(values));
+    }
+}

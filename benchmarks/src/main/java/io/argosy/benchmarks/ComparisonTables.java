@@ -1,0 +1,250 @@
+package io.argosy.benchmarks;
+
+import io.argosy.benchmarks.Measurement.Kind;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Formats the results of a {@link Comparison} as Markdown. */
+final class ComparisonTables {
+
+    private final ComparisonResults results;
+    private final Language language;
+
+    ComparisonTables(ComparisonResults results, Language language) {
+        this.results = results;
+        this.language = language;
+    }
+
+    /** The medians and ranges of all rows, and where they were measured. */
+    String summary() {
+        if (results.lines().isEmpty()) {
+            return language.pick("No results have been recorded yet.\n", "尚未记录任何结果。\n");
+        }
+        StringBuilder text = new StringBuilder(header(List.of(
+                language.pick("Workload", "负载"),
+                language.pick("Metric", "指标"),
+                "Argosy",
+                language.pick("Compared with", "对比对象"),
+                language.pick("Its result", "对比对象的结果"),
+                language.pick("Ratio", "比值"))));
+        for (ComparisonRow row : ComparisonRow.values()) {
+            for (String other : systems(row)) {
+                if (!other.equals(Measurement.ARGOSY)) {
+                    row.headline().forEach(figure -> text.append(summaryLine(row, other, figure)));
+                }
+            }
+        }
+        text.append('\n')
+                .append(language.pick(
+                        "Each result is the median of the rounds, followed by their range. The ratio is Argosy's median"
+                                + " divided by the other median.\n",
+                        "每项结果是各轮的中位数，括号内是各轮的范围。比值是 Argosy 的中位数除以对比对象的中位数。\n"));
+        results.machine().ifPresent(machine -> text.append(machine(machine)));
+        return text.toString();
+    }
+
+    /** The summary, followed by every round of every row. */
+    String all() {
+        StringBuilder text = new StringBuilder(summary());
+        for (ComparisonRow row : ComparisonRow.values()) {
+            if (systems(row).stream().anyMatch(system -> hasRounds(row, system))) {
+                text.append("\n### ").append(title(row)).append("\n\n").append(rounds(row));
+            }
+        }
+        return text.toString();
+    }
+
+    private List<String> systems(ComparisonRow row) {
+        return Stream.of(Measurement.ARGOSY, row.reference(), Measurement.BASELINE)
+                .filter(system -> system.equals(row.reference()) || hasRounds(row, system))
+                .toList();
+    }
+
+    private boolean hasRounds(ComparisonRow row, String system) {
+        return !results.of(Kind.ROUND, row, system).isEmpty();
+    }
+
+    private String summaryLine(ComparisonRow row, String other, String figure) {
+        Optional<Summary> ours = results.summary(row, Measurement.ARGOSY, figure);
+        Optional<Summary> theirs = results.summary(row, other, figure);
+        String ratio = ours.isPresent() && theirs.isPresent()
+                ? format("%.2f", ours.get().median() / theirs.get().median())
+                : "–";
+        return line(List.of(
+                title(row),
+                label(figure),
+                result(row, Measurement.ARGOSY, figure),
+                name(other),
+                result(row, other, figure),
+                ratio));
+    }
+
+    /** Mentions failed sends, because a rate or a latency alone would hide them. */
+    private String result(ComparisonRow row, String system, String figure) {
+        double failed = results.of(Kind.ROUND, row, system).stream()
+                .mapToDouble(round -> round.figures().getOrDefault(Figures.FAILURES, 0.0))
+                .sum();
+        String note = failed > 0 && figure.equals(row.headline().get(0))
+                ? format(language.pick("; failed sends: %,.0f", "；发送失败 %,.0f 次"), failed)
+                : "";
+        return results.summary(row, system, figure)
+                .map(each -> format(
+                        "%s (%s–%s)%s",
+                        number(figure, each.median()), number(figure, each.min()), number(figure, each.max()), note))
+                .orElse(language.pick("not measured", "未测量"));
+    }
+
+    private String machine(Measurement machine) {
+        Map<String, String> details = machine.details();
+        return format(
+                language.pick(
+                        "`scripts/bench-compare.sh` measured commit `%s` on %s. The client and all servers shared one"
+                                + " machine: %s, %s cores, %s GiB of memory, %s, Linux %s, Java %s.\n",
+                        "以上结果由 `scripts/bench-compare.sh` 在提交 `%s` 上测得，日期为 %s。"
+                                + "客户端和所有服务端共用一台机器：%s，%s 核，%s GiB 内存，%s，Linux %s，Java %s。\n"),
+                machine.commit(),
+                machine.started().substring(0, machine.started().indexOf('T')),
+                details.get("processor"),
+                details.get("cores"),
+                details.get("memoryGiB"),
+                details.get("fileSystem"),
+                details.get("kernel"),
+                details.get("java"));
+    }
+
+    private String rounds(ComparisonRow row) {
+        List<String> labels = new ArrayList<>(List.of(language.pick("System", "系统"), language.pick("Round", "轮次")));
+        row.columns().forEach(figure -> labels.add(label(figure)));
+        StringBuilder table = new StringBuilder(header(labels));
+        StringBuilder notes = new StringBuilder();
+        for (String system : systems(row)) {
+            for (Measurement round : results.of(Kind.ROUND, row, system)) {
+                table.append(roundLine(
+                        row,
+                        system,
+                        Integer.toString(round.round()),
+                        figure -> Optional.ofNullable(round.figures().get(figure))));
+            }
+            if (hasRounds(row, system)) {
+                table.append(roundLine(
+                        row,
+                        system,
+                        language.pick("**Median**", "**中位数**"),
+                        figure -> results.summary(row, system, figure).map(Summary::median)));
+            }
+            notes.append(notes(row, system));
+        }
+        return notes.isEmpty() ? table.toString() : table + "\n" + notes;
+    }
+
+    private String roundLine(
+            ComparisonRow row, String system, String round, Function<String, Optional<Double>> figures) {
+        List<String> cells = new ArrayList<>(List.of(name(system), round));
+        row.columns()
+                .forEach(figure -> cells.add(figures.apply(figure)
+                        .map(value -> number(figure, value))
+                        .orElse("–")));
+        return line(cells);
+    }
+
+    private String notes(ComparisonRow row, String system) {
+        StringBuilder text = new StringBuilder();
+        for (Measurement warmUp : results.of(Kind.WARM_UP, row, system)) {
+            text.append(format(
+                    warmUp.figures().getOrDefault(Figures.STABLE, 0.0) > 0
+                            ? language.pick(
+                                    "- %s: warmed up for %.0f s, until the CPU time per message stopped falling.\n",
+                                    "- %s：预热 %.0f 秒，直到每条消息的 CPU 时间不再下降。\n")
+                            : language.pick(
+                                    "- %s: warmed up for the maximum of %.0f s; the CPU time per message was still"
+                                            + " falling.\n",
+                                    "- %s：预热达到上限 %.0f 秒，每条消息的 CPU 时间仍在下降。\n"),
+                    name(system),
+                    warmUp.figures().get(Figures.SECONDS)));
+        }
+        for (Measurement failure : results.of(Kind.FAILURE, row, system)) {
+            text.append(
+                    failure.round() == 0
+                            ? format(
+                                    language.pick("- %s: a step outside the rounds failed.\n", "- %s：测量轮次之外的一个步骤失败。\n"),
+                                    name(system))
+                            : format(
+                                    language.pick("- %s: round %d failed.\n", "- %s：第 %d 轮失败。\n"),
+                                    name(system),
+                                    failure.round()));
+        }
+        return text.toString();
+    }
+
+    private String title(ComparisonRow row) {
+        return switch (row) {
+            case THROUGHPUT_1K -> language.pick("Batched sends, 1 KiB, 64 queues", "批量发送，1 KiB，64 个队列");
+            case THROUGHPUT_100 -> language.pick("Batched sends, 100 B, 64 queues", "批量发送，100 B，64 个队列");
+            case MANY_QUEUES -> language.pick("Batched sends, 1 KiB, 50,000 queues", "批量发送，1 KiB，50,000 个队列");
+            case SINGLE_SENDS ->
+                language.pick("Single sends, 1 KiB, RocketMQ remoting client", "单条发送，1 KiB，RocketMQ Remoting 客户端");
+            case LATENCY -> language.pick("2,000 sends per second, 1 KiB", "每秒发送 2,000 条，1 KiB");
+            case DRAIN -> language.pick("Reading a backlog, 1 KiB", "读取堆积的消息，1 KiB");
+            case LATENCY_DURING_DRAIN ->
+                language.pick("2,000 sends per second while a backlog is read", "读取堆积消息的同时每秒发送 2,000 条");
+            case DISK -> language.pick("Write limit of the disk", "磁盘的写入上限");
+        };
+    }
+
+    private String name(String system) {
+        return switch (system) {
+            case Measurement.ARGOSY -> "Argosy";
+            case Measurement.FEW_QUEUES -> language.pick("Argosy, 8 queues", "Argosy，8 个队列");
+            case Measurement.BASELINE -> language.pick("Baseline", "基线");
+            case Measurement.KAFKA -> "Kafka";
+            case Measurement.ROCKETMQ -> "RocketMQ";
+            case Measurement.MACHINE -> language.pick("Disk", "磁盘");
+            default -> throw new IllegalArgumentException("unknown system " + system);
+        };
+    }
+
+    private String label(String figure) {
+        return switch (figure) {
+            case Figures.RATE -> language.pick("Messages/s", "消息数/秒");
+            case Figures.CPU -> language.pick("CPU µs/message", "CPU µs/消息");
+            case Figures.CLIENT_CPU -> language.pick("Client's part, µs", "其中客户端，µs");
+            case Figures.DEFERRED_CPU -> language.pick("Deferred CPU µs/message", "延后的 CPU µs/消息");
+            case Figures.P50 -> "p50, ms";
+            case Figures.P99 -> "p99, ms";
+            case Figures.FAILURES -> language.pick("Failed sends", "发送失败数");
+            case Figures.DRAIN_RATE -> language.pick("Messages read/s", "读取的消息数/秒");
+            case Figures.IO_WAIT -> language.pick("I/O wait, %", "I/O 等待，%");
+            case Figures.OTHERS -> language.pick("Other load, %", "其他负载，%");
+            case Figures.DISK -> language.pick("MB/s for each of three writers", "三个写入者各自的 MB/s");
+            default -> throw new IllegalArgumentException("unknown figure " + figure);
+        };
+    }
+
+    private static String number(String figure, double value) {
+        return switch (figure) {
+            case Figures.RATE, Figures.DRAIN_RATE, Figures.FAILURES, Figures.DISK -> format("%,.0f", value);
+            case Figures.IO_WAIT, Figures.OTHERS -> format("%.1f", value);
+            default -> format(value < 10 ? "%.2f" : "%,.1f", value);
+        };
+    }
+
+    private static String header(List<String> labels) {
+        return line(labels) + "|" + String.join("|", Collections.nCopies(labels.size(), "---")) + "|\n";
+    }
+
+    private static String line(List<String> cells) {
+        return "| " + String.join(" | ", cells) + " |\n";
+    }
+
+    @SuppressWarnings("AnnotateFormatMethod") // The format depends on the language, so it is not a constant.
+    private static String format(String format, @Nullable Object... arguments) {
+        return String.format(Locale.ROOT, format, arguments);
+    }
+}

@@ -1,0 +1,239 @@
+package io.argosy.benchmarks;
+
+import io.argosy.benchmarks.Driver.Sender;
+import java.io.Closeable;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.LongAdder;
+import org.HdrHistogram.Histogram;
+
+/**
+ * Runs one {@link WorkerRequest} after another in the same JVM, so that the client's code stays compiled between short
+ * runs. Results are named by {@link Figures}. Not thread-safe.
+ */
+final class LoadWorker {
+
+    private static final Duration STALL_MAX = Duration.ofSeconds(20);
+    private static final int CONNECT_ATTEMPTS = 10;
+    private static final double POLL_SECONDS = 0.005;
+    /** Kafka deletes a topic's files a second after the topic. That must not happen during the next run. */
+    private static final double FILE_DELETION_SECONDS = 1.5;
+
+    /** Connects to the system with driver options. */
+    interface DriverFactory {
+        Driver open(Map<String, String> options) throws Exception;
+    }
+
+    private record Backlog(Driver driver, String topic, long messages) {}
+
+    /** Occupies the measuring thread until a deadline, and returns the number of messages that it consumed. */
+    private interface Activity {
+        long runUntil(long deadlineNanos) throws Exception;
+    }
+
+    private final DriverFactory factory;
+    private final Meter meter;
+    private final Map<Map<String, String>, Driver> drivers = new HashMap<>();
+    private final Map<Map<String, String>, Sender> senders = new HashMap<>();
+    private final Set<String> topics = new HashSet<>();
+    /** Makes topic names unique, because a worker that replaces a failed one finds the old topics. */
+    private final String topicSuffix = "-" + ProcessHandle.current().pid();
+
+    private Optional<Backlog> backlog = Optional.empty();
+
+    LoadWorker(DriverFactory factory, Meter meter) {
+        this.factory = factory;
+        this.meter = meter;
+    }
+
+    Map<String, Double> run(WorkerRequest request) throws Exception {
+        Workload workload = request.workload().withTopic(request.workload().topic() + topicSuffix);
+        return switch (request.action()) {
+            case CONNECT -> connect(workload);
+            case PRODUCE ->
+                produce(workload, request, deadlineNanos -> {
+                    Pace.until(deadlineNanos);
+                    return 0;
+                });
+            case PRODUCE_DURING_DRAIN -> produce(workload, request, this::drainRepeatedly);
+            case FILL -> fill(workload, request.messages());
+            case DRAIN -> drain();
+            case DELETE_TOPIC -> deleteTopic(workload);
+        };
+    }
+
+    private Map<String, Double> connect(Workload workload) throws Exception {
+        Sender sender = sender(workload);
+        for (int attempt = 1; ; attempt++) {
+            try {
+                sender.sendAndWait(workload.topic(), new byte[workload.bodyBytes()]);
+                return Map.of();
+            } catch (Exception e) {
+                if (attempt == CONNECT_ATTEMPTS || !driver(workload).retryable(e)) {
+                    throw e;
+                }
+                Pace.seconds(1);
+            }
+        }
+    }
+
+    private Map<String, Double> produce(Workload workload, WorkerRequest request, Activity activity) throws Exception {
+        Counters counters = new Counters();
+        Load load = Load.start(workload.shape(), List.of(sender(workload)), counters);
+        try {
+            activity.runUntil(after(request.leadInSeconds()));
+            counters.takeLatencies();
+            long before = counters.doneCount();
+            Window window = new Window();
+            long drained = activity.runUntil(after(request.seconds()));
+            long acknowledged = counters.doneCount() - before;
+            Histogram latencies = counters.takeLatencies();
+            Map<String, Double> figures = window.end(acknowledged);
+            // Sends that are still in flight can time out, and must not burden the next run.
+            load.finish();
+            if (latencies.getTotalCount() > 0) {
+                figures.put(Figures.P50, latencies.getValueAtPercentile(50) / 1e6);
+                figures.put(Figures.P99, latencies.getValueAtPercentile(99) / 1e6);
+            }
+            if (drained > 0) {
+                figures.put(Figures.DRAIN_RATE, drained / window.seconds);
+            }
+            figures.put(Figures.MESSAGES, (double) counters.doneCount());
+            figures.put(Figures.FAILURES, (double) counters.failedCount());
+            return figures;
+        } finally {
+            load.stop();
+            counters.firstFailure().ifPresent(failure -> System.err.println("first failed send: " + failure));
+        }
+    }
+
+    private Map<String, Double> fill(Workload workload, long messages) throws Exception {
+        backlog = Optional.empty();
+        Counters counters = new Counters();
+        Load.start(workload.shape().withLimit(messages), List.of(sender(workload)), counters)
+                .awaitLimit();
+        backlog = Optional.of(new Backlog(driver(workload), workload.topic(), counters.doneCount()));
+        return Map.of(Figures.MESSAGES, (double) counters.doneCount());
+    }
+
+    /** Measures from the first message to the last, so that the time to connect is excluded. */
+    private Map<String, Double> drain() throws Exception {
+        Backlog stored = backlog.orElseThrow(() -> new IllegalStateException("no backlog was filled"));
+        LongAdder received = new LongAdder();
+        Closeable consumer = stored.driver.consumer(stored.topic, true, body -> received.increment());
+        try (consumer) {
+            await(received, 1, Long.MAX_VALUE);
+            long before = received.sum();
+            Window window = new Window();
+            await(received, stored.messages, Long.MAX_VALUE);
+            Map<String, Double> figures = window.end(received.sum() - before);
+            figures.put(Figures.MESSAGES, (double) received.sum());
+            return figures;
+        }
+    }
+
+    private long drainRepeatedly(long deadlineNanos) throws Exception {
+        Backlog stored = backlog.orElseThrow(() -> new IllegalStateException("no backlog was filled"));
+        long total = 0;
+        while (deadlineNanos - System.nanoTime() > 0) {
+            LongAdder received = new LongAdder();
+            Closeable consumer = stored.driver.consumer(stored.topic, true, body -> received.increment());
+            try (consumer) {
+                await(received, stored.messages, deadlineNanos - System.nanoTime());
+            }
+            total += received.sum();
+        }
+        return total;
+    }
+
+    private static void await(LongAdder received, long count, long timeoutNanos) {
+        long startNanos = System.nanoTime();
+        long progressNanos = startNanos;
+        long seen = 0;
+        while (seen < count && System.nanoTime() - startNanos < timeoutNanos) {
+            Pace.seconds(POLL_SECONDS);
+            long now = received.sum();
+            if (now > seen) {
+                seen = now;
+                progressNanos = System.nanoTime();
+            } else if (System.nanoTime() - progressNanos > STALL_MAX.toNanos()) {
+                throw new IllegalStateException("the consumer stalled after " + seen + " of " + count + " messages");
+            }
+        }
+    }
+
+    /** Also closes the producers, which would otherwise keep requesting the deleted topic's route. */
+    private Map<String, Double> deleteTopic(Workload workload) throws Exception {
+        closeSenders();
+        if (topics.remove(workload.topic())) {
+            driver(workload).deleteTopic(workload.topic());
+            Pace.seconds(FILE_DELETION_SECONDS);
+        }
+        return Map.of();
+    }
+
+    private void closeSenders() throws IOException {
+        List<Sender> open = List.copyOf(senders.values());
+        senders.clear();
+        for (Sender sender : open) {
+            sender.close();
+        }
+    }
+
+    private Driver driver(Workload workload) throws Exception {
+        Driver driver = drivers.get(workload.options());
+        if (driver == null) {
+            driver = factory.open(workload.options());
+            drivers.put(workload.options(), driver);
+        }
+        return driver;
+    }
+
+    private Sender sender(Workload workload) throws Exception {
+        if (!topics.contains(workload.topic())) {
+            driver(workload).createTopic(workload.topic(), workload.queues());
+            topics.add(workload.topic());
+        }
+        Sender sender = senders.get(workload.options());
+        if (sender == null) {
+            sender = driver(workload).sender();
+            senders.put(workload.options(), sender);
+        }
+        return sender;
+    }
+
+    private static long after(double seconds) {
+        return System.nanoTime() + (long) (seconds * 1e9);
+    }
+
+    /** The measured part of a run. */
+    private final class Window {
+        private final ProcStat proc = ProcStat.ofThisMachine();
+        private final double ioWaitBefore = proc.ioWait();
+        private final Meter.Stretch stretch = meter.begin();
+        private double seconds;
+
+        Map<String, Double> end(long messages) {
+            if (messages == 0) {
+                throw new IllegalStateException("no message completed in the measured time");
+            }
+            Slice slice = stretch.end(messages, 0);
+            seconds = slice.seconds();
+            Map<String, Double> figures = new TreeMap<>();
+            figures.put(Figures.SECONDS, seconds);
+            figures.put(Figures.RATE, slice.rate());
+            figures.put(Figures.CPU, (slice.client() + slice.serversTotal()) * 1e6 / messages);
+            figures.put(Figures.CLIENT_CPU, slice.client() * 1e6 / messages);
+            figures.put(Figures.OTHERS, slice.othersShare() * 100);
+            figures.put(Figures.IO_WAIT, (proc.ioWait() - ioWaitBefore) * 100 / (seconds * slice.processors()));
+            return figures;
+        }
+    }
+}

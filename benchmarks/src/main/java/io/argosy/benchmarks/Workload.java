@@ -1,0 +1,61 @@
+package io.argosy.benchmarks;
+
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The messages that a {@link LoadWorker} sends, and the client that sends them.
+ *
+ * @param driver name of the client's {@link Driver.Provider}
+ * @param options driver options
+ * @param everyQueue true to send to all queues in round-robin order, false to let the client choose
+ * @param ratePerSecond 0 to send at maximum speed
+ * @param inFlight maximum number of unacknowledged messages; 0 leaves the limit to the client
+ */
+record Workload(
+        String driver,
+        Map<String, String> options,
+        String topic,
+        int queues,
+        boolean everyQueue,
+        int bodyBytes,
+        int ratePerSecond,
+        int threads,
+        int inFlight) {
+
+    private static final int KIB = 1024;
+
+    Workload {
+        options = Map.copyOf(options);
+    }
+
+    /** One thread sends 1 KiB messages at maximum speed, and the client chooses the queues. */
+    static Workload of(String driver, Map<String, String> options, String topic, int queues) {
+        return new Workload(driver, options, topic, queues, false, KIB, 0, 1, 0);
+    }
+
+    Workload withTopic(String name) {
+        return new Workload(driver, options, name, queues, everyQueue, bodyBytes, ratePerSecond, threads, inFlight);
+    }
+
+    Workload withBodyBytes(int bytes) {
+        return new Workload(driver, options, topic, queues, everyQueue, bytes, ratePerSecond, threads, inFlight);
+    }
+
+    Workload withRate(int perSecond) {
+        return new Workload(driver, options, topic, queues, everyQueue, bodyBytes, perSecond, threads, inFlight);
+    }
+
+    Workload withConcurrency(int senders, int messages) {
+        return new Workload(driver, options, topic, queues, everyQueue, bodyBytes, ratePerSecond, senders, messages);
+    }
+
+    Workload toEveryQueue() {
+        return new Workload(driver, options, topic, queues, true, bodyBytes, ratePerSecond, threads, inFlight);
+    }
+
+    Load.Shape shape() {
+        Target target = new Target(List.of(topic), queues, everyQueue);
+        return new Load.Shape(target, bodyBytes, ratePerSecond, threads, inFlight, false, 0);
+    }
+}

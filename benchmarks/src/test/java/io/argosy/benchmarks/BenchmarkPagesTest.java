@@ -1,0 +1,84 @@
+package io.argosy.benchmarks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.benchmarks.Measurement.Kind;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class BenchmarkPagesTest {
+
+    private static final Path ROOT = Path.of("..");
+    private static final ComparisonRow ROW = ComparisonRow.THROUGHPUT_1K;
+
+    private final List<Measurement> lines = new ArrayList<>();
+
+    /** {@code -Ddocs.rewrite=true} rewrites the pages. */
+    @Test
+    void thePagesShowThePublishedResults() throws IOException {
+        for (Map.Entry<Path, String> page : BenchmarkPages.generate(ROOT).entrySet()) {
+            if (Boolean.getBoolean("docs.rewrite")) {
+                Files.writeString(page.getKey(), page.getValue());
+            }
+            assertThat(Files.readString(page.getKey()))
+                    .as("%s is stale; run this test with -Ddocs.rewrite=true", page.getKey())
+                    .isEqualTo(page.getValue());
+        }
+    }
+
+    @Test
+    void publishingWritesMediansRangesAndRoundsButNotTheBaseline(@TempDir Path root) throws IOException {
+        for (Path page : BenchmarkPages.generate(ROOT).keySet()) {
+            Path copy = root.resolve(ROOT.relativize(page));
+            Files.createDirectories(copy.getParent());
+            Files.copy(page, copy);
+        }
+        rounds("a", "1", Measurement.ARGOSY, 3000, 1000, 9000);
+        rounds("a", "1", Measurement.KAFKA, 1500, 2500, 2000);
+        rounds("a", "1", Measurement.BASELINE, 777);
+        lines.add(new Measurement(Kind.FAILURE, "a", "1", ROW, "kafka", 4, Map.of(), Map.of("reason", "/home/me")));
+
+        BenchmarkPages.publish(root, new ComparisonResults(lines).forPublication());
+
+        String summary = "| 3,000 (1,000–9,000) | Kafka | 2,000 (1,500–2,500) | 1.50 |";
+        assertThat(Files.readString(root.resolve("README.md"))).contains(summary, "not measured", "## Quick start");
+        assertThat(Files.readString(root.resolve("README_zh.md"))).contains(summary, "未测量");
+        assertThat(Files.readString(root.resolve("docs/reference/benchmarks.md")))
+                .contains(summary, "| Argosy | 2 | 1,000 |", "Kafka: round 4 failed")
+                .doesNotContain("777");
+        assertThat(Files.readString(root.resolve(BenchmarkPages.RESULTS))).doesNotContain("777", "/home/me");
+    }
+
+    @Test
+    void aRepeatedRowReplacesEarlierResultsUnlessItCompletedFewerRounds() {
+        rounds("a", "1", Measurement.ARGOSY, 90, 90);
+        rounds("a", "2", Measurement.ARGOSY, 20, 40);
+        rounds("a", "3", Measurement.ARGOSY, 70);
+
+        assertThat(new ComparisonResults(lines).latest().summary(ROW, Measurement.ARGOSY, Figures.RATE))
+                .contains(new Summary(30, 20, 40));
+    }
+
+    @Test
+    void resultsOfEarlierCommitsAreIgnored() {
+        rounds("a", "1", Measurement.KAFKA, 90, 90);
+        rounds("b", "2", Measurement.ARGOSY, 20);
+
+        assertThat(new ComparisonResults(lines).latest().lines())
+                .extracting(Measurement::commit)
+                .containsExactly("b");
+    }
+
+    private void rounds(String commit, String started, String system, double... rates) {
+        for (int i = 0; i < rates.length; i++) {
+            lines.add(new Measurement(
+                    Kind.ROUND, commit, started, ROW, system, i + 1, Map.of(Figures.RATE, rates[i]), Map.of()));
+        }
+    }
+}
