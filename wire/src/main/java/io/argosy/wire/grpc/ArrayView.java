@@ -16,7 +16,7 @@ public final class ArrayView extends ByteOutput {
 
     private ArrayView() {}
 
-    /** Returns a buffer that callers must not write to. It has an array if the bytes lie in a single one. */
+    /** Returns a buffer that callers must not write to. It has an array if the bytes are stored in a single one. */
     public static ByteBuffer of(ByteString bytes) {
         ArrayView view = new ArrayView();
         try {
