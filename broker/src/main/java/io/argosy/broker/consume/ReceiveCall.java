@@ -29,6 +29,7 @@ import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.raft.RaftNode;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.onward.HandleOrigin;
+import io.argosy.wire.protocol.LargeReceives;
 import io.argosy.wire.protocol.LeaseRenewal;
 import io.argosy.wire.route.RouteSource.Place;
 import java.time.Duration;
@@ -95,7 +96,9 @@ final class ReceiveCall implements LiveTerm.Waiter {
                 .get(context, Use.READ, request.getMessageQueue().getTopic().getName());
         this.filter = Requests.filter(request.getFilterExpression());
         this.clientId = consuming.holder(context);
-        this.messagesMax = Requests.batchSize(request.getBatchSize(), context);
+        this.messagesMax = LargeReceives.isRequested(request) && !Requests.ourClient(context)
+                ? LargeReceives.MESSAGES_MAX
+                : Requests.batchSize(request.getBatchSize(), context);
         this.autoRenew = request.getAutoRenew();
         this.renews = LeaseRenewal.isAnnounced(request);
         this.invisibleMillis = autoRenew ? 0 : Requests.receiveInvisibleMillis(request.getInvisibleDuration());

@@ -103,6 +103,15 @@ class ConsumingTest {
     }
 
     @Test
+    void pushConsumerGetsALargeResponseOnlyIfItCannotFillTheCache() {
+        f.publish(0, 300);
+
+        assertThat(f.call("c1", push("g").setBatchSize(129)).messages()).hasSize(128);
+        assertThat(f.call("c1", push("g").setBatchSize(128)).messages()).hasSize(32);
+        assertThat(f.call("c2", receive("g").setBatchSize(129)).messages()).hasSize(32);
+    }
+
+    @Test
     void whatIsAcknowledgedNeverComesAgain() {
         f.publish(0, 1);
         Sink received = f.call("c1", receive("g"));

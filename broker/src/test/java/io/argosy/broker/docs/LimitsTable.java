@@ -72,6 +72,10 @@ final class LimitsTable {
             new Limit(
                     "Messages per receive, RocketMQ gRPC clients", Unit.COUNT, "broker.leases.ConsumeConfig#BATCH_MAX"),
             new Limit(
+                    "Messages per receive, push consumer of the RocketMQ Java gRPC client",
+                    Unit.COUNT,
+                    "wire.protocol.LargeReceives#MESSAGES_MAX"),
+            new Limit(
                     "Messages per receive, Argosy Java client",
                     Unit.COUNT,
                     "broker.leases.ConsumeConfig#OWN_BATCH_MAX"),

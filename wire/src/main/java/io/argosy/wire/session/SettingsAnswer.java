@@ -14,6 +14,7 @@ import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.Subscription;
 import io.argosy.proto.v2.SubscriptionEntry;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.LargeReceives;
 import io.argosy.wire.protocol.Statuses;
 import java.util.Optional;
 import java.util.function.Function;
@@ -52,14 +53,15 @@ public final class SettingsAnswer {
         record Malformed(String reason) implements Outcome {}
     }
 
-    Outcome answer(Settings sent, boolean node) {
+    /** @param largeReceives whether {@link LargeReceives} are offered to the client */
+    Outcome answer(Settings sent, boolean node, boolean largeReceives) {
         if (!ClientSightings.served(sent.getClientType())) {
             return new Outcome.Refused(Statuses.of(
                     Code.UNRECOGNIZED_CLIENT_TYPE, "this server has no clients of type " + sent.getClientType()));
         }
         return switch (sent.getPubSubCase()) {
             case PUBLISHING -> publishing(sent);
-            case SUBSCRIPTION -> subscription(sent, node);
+            case SUBSCRIPTION -> subscription(sent, node, largeReceives);
             case PUBSUB_NOT_SET -> new Outcome.Malformed("settings of neither a producer nor a consumer");
         };
     }
@@ -83,7 +85,7 @@ public final class SettingsAnswer {
         return accepted(sent.toBuilder().setPublishing(publishing).setBackoffPolicy(backoff));
     }
 
-    private Outcome subscription(Settings sent, boolean node) {
+    private Outcome subscription(Settings sent, boolean node, boolean largeReceives) {
         if (sent.getClientType() == ClientType.PRODUCER) {
             return new Outcome.Malformed("subscription settings of a producer");
         }
@@ -105,11 +107,10 @@ public final class SettingsAnswer {
         }
         SettingsPolicy own = ofGroup.apply(sent.getSubscription().getGroup().getName());
         Subscription.Builder subscription = sent.getSubscription().toBuilder()
-                // Order is kept here. A client that is told so keeps it too, and repeats what fails by itself: in its
-                // own time, while
-                // the rest of the answer waits.
+                // The broker keeps the order. A client with this flag would retry failed messages locally, and
+                // block the rest of the response meanwhile.
                 .setFifo(false)
-                .setReceiveBatchSize(own.receiveBatchSize())
+                .setReceiveBatchSize(largeReceives ? LargeReceives.ANNOUNCED_BATCH_SIZE : own.receiveBatchSize())
                 .setLongPollingTimeout(duration(own.longPolling()));
         RetryPolicy.Builder backoff = RetryPolicy.newBuilder().setMaxAttempts(own.deliveryAttempts());
         if (node) {

@@ -11,7 +11,7 @@ import java.util.List;
  * @param sendAttempts of one send, the first included; 3
  * @param sendBackoff before attempt n+1 after TOO_MANY_REQUESTS; 500 ms, at most 4 s, doubled each time. Together with
  *     the time that calls are held it carries a send over about 10 s without a leader
- * @param receiveBatchSize messages in one answer to a push consumer; 32
+ * @param receiveBatchSize messages in one answer to a push consumer without large receives; 32
  * @param longPolling how long a push consumer's receive waits; 20 s, whole seconds
  * @param deliveryAttempts of one message to a push consumer before it counts as dead, the first included; 17
  * @param redeliveryDelays after each failed attempt, the last one repeated

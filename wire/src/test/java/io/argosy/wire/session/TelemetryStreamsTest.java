@@ -238,7 +238,7 @@ final class TelemetryStreamsTest {
         Settings settings = conversation("c1").say(CONSUMER).answer(0).getSettings();
 
         assertThat(settings.getSubscription().getFifo()).isFalse();
-        assertThat(settings.getSubscription().getReceiveBatchSize()).isEqualTo(32);
+        assertThat(settings.getSubscription().getReceiveBatchSize()).isEqualTo(129);
         assertThat(settings.getSubscription().getLongPollingTimeout().getSeconds())
                 .isEqualTo(20);
         RetryPolicy backoff = settings.getBackoffPolicy();
@@ -247,8 +247,18 @@ final class TelemetryStreamsTest {
     }
 
     @Test
+    void clientsInOtherLanguagesKeepTheSmallBatchSize() {
+        Settings settings = new Conversation(channel, "c1", "", "CPP")
+                .say(CONSUMER)
+                .answer(0)
+                .getSettings();
+
+        assertThat(settings.getSubscription().getReceiveBatchSize()).isEqualTo(32);
+    }
+
+    @Test
     void nodeGetsExponentialDelays() {
-        SettingsAnswer.Outcome outcome = new SettingsAnswer(SettingsPolicy.DEFAULT).answer(CONSUMER, true);
+        SettingsAnswer.Outcome outcome = new SettingsAnswer(SettingsPolicy.DEFAULT).answer(CONSUMER, true, false);
 
         assertThat(outcome)
                 .isInstanceOfSatisfying(
