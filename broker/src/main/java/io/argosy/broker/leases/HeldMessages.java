@@ -278,8 +278,7 @@ public final class HeldMessages {
     void staleEnds(Delivery delivery) {
         forget(delivery);
         if (delivery.lease.isSkipped()) {
-            change(delivery.queue, new ProgressChange.Acked(delivery.offset, 1));
-            chooser.look(delivery.queue);
+            finish(delivery.queue, new ProgressChange.Acked(delivery.offset, 1));
         } else {
             comesAgain(lease(delivery.queue, delivery.offset, 1, delivery.lease.undone()));
         }
@@ -472,8 +471,7 @@ public final class HeldMessages {
             consumers.survived(delivery.lease.clientId(), delivery);
             forget(delivery);
         });
-        change(queue, new ProgressChange.Acked(handle.offset(), 1));
-        chooser.look(queue);
+        finish(queue, new ProgressChange.Acked(handle.offset(), 1));
     }
 
     /** A client that renews automatically has failed with the message; {@link #changeVisibility} follows. */
@@ -613,8 +611,7 @@ public final class HeldMessages {
         if (!queue.progress.isAcked(offset)) {
             outage.trialUnused();
             find(queueId, offset).ifPresent(this::forget);
-            change(queue, new ProgressChange.Acked(offset, 1));
-            chooser.look(queue);
+            finish(queue, new ProgressChange.Acked(offset, 1));
         }
     }
 
@@ -623,12 +620,17 @@ public final class HeldMessages {
         LiveQueue queue = queue(queueId);
         if (minOffset > queue.progress.base()) {
             List.copyOf(queue.deliveries.headMap(minOffset, false).values()).forEach(this::forget);
-            change(queue, new ProgressChange.Advanced(minOffset));
-            chooser.look(queue);
+            finish(queue, new ProgressChange.Advanced(minOffset));
         }
     }
 
     // ---- changes
+
+    /** Records that the group is done with messages, which may unblock their message groups. */
+    private void finish(LiveQueue queue, ProgressChange done) {
+        change(queue, done);
+        chooser.look(queue);
+    }
 
     void lease(Delivery delivery, Lease lease) {
         lease(delivery.queue, delivery.offset, 1, lease);
