@@ -22,9 +22,10 @@ import io.argosy.wire.classic.RemotingSocket.Received;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
-import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
+import java.net.SocketException;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.Instant;
@@ -41,6 +42,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.crypto.Mac;
@@ -67,9 +69,15 @@ class AbusiveClientsIT {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
     private static final int MIB = 1 << 20;
     private static final int STALLED_STREAMS = 2_000;
+    private static final int STALLED_AT_ONCE_MAX = 128;
     private static final int GROUPS = 10_000;
     private static final int FILTER_CHARS = 250_000;
     private static final int UNREAD_FETCHES = 300;
+
+    /** More than the socket buffers of both sides can hold. */
+    private static final long UNREAD_REQUEST_BYTES_MAX = 128L * MIB;
+
+    private static final int UNKNOWN_REQUEST = 9999;
 
     private static final int DONE = 0;
     private static final int BUSY = 2;
@@ -83,6 +91,7 @@ class AbusiveClientsIT {
     private static String shopSecret;
 
     private int leader;
+    private final AtomicInteger stalledStreams = new AtomicInteger();
     private final List<AutoCloseable> open = new ArrayList<>();
 
     @BeforeAll
@@ -131,7 +140,9 @@ class AbusiveClientsIT {
             Future<Responses> streamSends = threads.submit(() -> sendUntil(over, byStream));
 
             // The tenant's connections stay open, so the later steps find their memory in use.
-            stallAnonymousStreams();
+            Future<Integer> stalling = threads.submit(() -> stallAnonymousStreams(over));
+            Future<Long> unreadRequests = threads.submit(this::sendWithoutReading);
+            await().atMost(PATIENCE).until(() -> stalledStreams.get() >= STALLED_STREAMS || stalling.isDone());
             leaveFetchesUnread(); // Before the groups use up the session memory that the streams need.
             registerGroupsWithLargeFilters();
             sendExpandingFrames();
@@ -140,8 +151,12 @@ class AbusiveClientsIT {
                 assertThat(consumer.call(HEARTBEAT, Map.of(), heartbeat).remark())
                         .isEmpty();
             }
+            long acceptedBytes = unreadRequests.get();
             over.set(true);
 
+            assertThat(stalling.get()).isGreaterThan(STALLED_STREAMS);
+            System.out.println(
+                    "FIGURE a remoting client that never reads was cut off after " + acceptedBytes + " body bytes");
             assertThat(remotingSends.get().print("remoting sends of the other user"))
                     .containsOnlyKeys(DONE);
             assertThat(streamSends.get().print("Java client sends of the other user"))
@@ -171,20 +186,47 @@ class AbusiveClientsIT {
         return responses;
     }
 
-    private void stallAnonymousStreams() throws IOException {
-        long beganNanos = System.nanoTime();
-        StalledStreams stalled = new StalledStreams(cluster.replicaPort(leader));
-        open.add(stalled); // Also if an assertion fails.
-        stalled.acceptResponses();
+    /**
+     * Opens waves of stalled streams until the other loads are over. The next wave begins when the broker has aborted all
+     * but the newest streams, which it keeps for a few seconds, so some streams are always stalled.
+     */
+    private int stallAnonymousStreams(AtomicBoolean over) throws Exception {
+        Responses waves = new Responses();
+        try (StalledStreams stalled = new StalledStreams(cluster.replicaPort(leader))) {
+            stalled.acceptResponses();
+            while (!over.get()) {
+                waves.add(() -> openWave(stalled));
+            }
+            await().atMost(PATIENCE).until(() -> stalled.ended() == stalledStreams.get());
+        }
+        waves.print("waves of " + STALLED_STREAMS + " stalled anonymous streams");
+        return stalledStreams.get();
+    }
+
+    private int openWave(StalledStreams stalled) throws IOException {
         int[] announcedBytes = {60_000, 65_533, 4_000_000};
         for (int i = 0; i < STALLED_STREAMS; i++) {
             stalled.open(
                     MessagingServiceGrpc.getSendMessageMethod().getFullMethodName(), Map.of(), announcedBytes[i % 3]);
         }
-        await().atMost(PATIENCE).until(() -> stalled.ended() == STALLED_STREAMS);
-        stalled.close();
-        System.out.println("FIGURE " + STALLED_STREAMS + " stalled anonymous streams: all ended after "
-                + Duration.ofNanos(System.nanoTime() - beganNanos).toMillis() + " ms");
+        int opened = stalledStreams.addAndGet(STALLED_STREAMS);
+        await().atMost(PATIENCE).until(() -> stalled.ended() >= opened - STALLED_AT_ONCE_MAX);
+        return DONE;
+    }
+
+    /** Sends anonymous requests and reads no response. Returns the bytes that the broker took before it disconnected. */
+    private long sendWithoutReading() throws IOException {
+        ByteString body = ByteString.copyFrom(new byte[256]);
+        long sentBytes = 0;
+        try (RemotingSocket connection = new RemotingSocket(cluster.replicaPort(leader), "", "")) {
+            while (sentBytes < UNREAD_REQUEST_BYTES_MAX) {
+                connection.send(UNKNOWN_REQUEST, Map.of(), body);
+                sentBytes += body.size();
+            }
+        } catch (SocketException disconnected) {
+            return sentBytes;
+        }
+        throw new AssertionError("the broker keeps reading from a client that reads no responses");
     }
 
     /** A connection has room for two such groups, so each accepted group gets a connection of its own. */
@@ -211,7 +253,9 @@ class AbusiveClientsIT {
         assertThat(tenant().call(SEND, sendFields("tenant"), ByteString.copyFrom(new byte[4 * MIB]))
                         .remark())
                 .isEmpty();
-        ManagedChannel channel = ManagedChannelBuilder.forTarget(cluster.replicaAddress(leader))
+        // A fixed window, because gRPC would otherwise enlarge it until it has buffered whole responses.
+        ManagedChannel channel = NettyChannelBuilder.forTarget(cluster.replicaAddress(leader))
+                .flowControlWindow(MIB)
                 .usePlaintext()
                 .build();
         open.add(channel::shutdownNow);
