@@ -77,6 +77,7 @@ final class Pulling {
     private final Supplier<Namespaces> namespaces;
     private final QueueEnds ends;
     private final InstantSource clock;
+    private final PendingCommits pendingCommits = new PendingCommits();
 
     Pulling(int self, RouteSource routes, Supplier<Namespaces> namespaces, QueueEnds ends, InstantSource clock) {
         this.clock = clock;
@@ -319,6 +320,10 @@ final class Pulling {
 
     /** Where the group goes on: the answer is an offset, or the certainty that there is none. */
     void committed(Request request) {
+        pendingCommits.afterCommit(request, () -> readCommitted(request));
+    }
+
+    private void readCommitted(Request request) {
         String topic = request.text("topic");
         int queueId = (int) request.number("queueId");
         offset(request, request.text("consumerGroup"), topic, queueId, stored -> {
@@ -368,6 +373,7 @@ final class Pulling {
     }
 
     void update(Request request) {
+        pendingCommits.add(request);
         update(
                 request,
                 request.text("consumerGroup"),

@@ -12,10 +12,14 @@ import io.argosy.proto.v1.WatchMembersRequest;
 import io.argosy.proto.v1.WatchMembersResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.FilterExpression;
+import io.argosy.proto.v2.GetOffsetRequest;
+import io.argosy.proto.v2.GetOffsetResponse;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.PullMessageRequest;
 import io.argosy.proto.v2.PullMessageResponse;
 import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.proto.v2.UpdateOffsetRequest;
+import io.argosy.proto.v2.UpdateOffsetResponse;
 import io.argosy.wire.grpc.RawBytesMarshaller;
 import io.argosy.wire.protocol.Statuses;
 import io.grpc.Context;
@@ -33,6 +37,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -49,6 +54,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GoAndCppClientsTest {
 
     private static final int PULL = 11;
+    private static final int COMMIT_OFFSET = 15;
     private static final int CREATE_TOPIC = 17;
     private static final int HEARTBEAT = 34;
     private static final int CONSUMER_LIST = 38;
@@ -61,6 +67,9 @@ class GoAndCppClientsTest {
 
     /** The deadlines of the calls that reached the leader. */
     private final List<Deadline> deadlines = new CopyOnWriteArrayList<>();
+
+    /** Offset commits take effect when this completes. */
+    private final CompletableFuture<Void> replicated = new CompletableFuture<>();
 
     private TestDoor door;
     private TestDoor.Client client;
@@ -152,6 +161,19 @@ class GoAndCppClientsTest {
                 .matches(deadline -> deadline.timeRemaining(TimeUnit.MILLISECONDS) <= 4000);
     }
 
+    /** After an offset reset, the Go client commits the new offset and reads it back without waiting for a response. */
+    @Test
+    void anOffsetQueryWaitsForThePrecedingCommit() throws IOException {
+        send(COMMIT_OFFSET, Map.of("consumerGroup", "g", "topic", "t", "queueId", "1", "commitOffset", "0"), "");
+        send(Pulling.COMMITTED, Map.of("consumerGroup", "g", "topic", "t", "queueId", "1"), "");
+        Frame beforeCommit = call(CONSUMER_LIST, Map.of("consumerGroup", "g"), "");
+        assertThat(beforeCommit.fields()).doesNotContainKey("offset");
+
+        replicated.complete(null);
+
+        assertThat(List.of(client.next().fields(), client.next().fields())).contains(Map.of("offset", "0"));
+    }
+
     private void heartbeat() throws IOException {
         String body = """
                 {"clientID":"a","producerDataSet":[],"consumerDataSet":[{"groupName":"g",\
@@ -238,6 +260,29 @@ class GoAndCppClientsTest {
     }
 
     private final class Messaging extends MessagingServiceGrpc.MessagingServiceImplBase {
+
+        private volatile long committedOffset = 2;
+
+        @Override
+        public void updateOffset(UpdateOffsetRequest request, StreamObserver<UpdateOffsetResponse> call) {
+            CompletableFuture<Void> unused = replicated.thenRun(() -> {
+                committedOffset = request.getOffset();
+                respond(call, UpdateOffsetResponse.newBuilder().setStatus(Statuses.OK).build());
+            });
+        }
+
+        /** Fails for queue 0. */
+        @Override
+        public void getOffset(GetOffsetRequest request, StreamObserver<GetOffsetResponse> call) {
+            boolean fails = request.getMessageQueue().getId() == 0;
+            respond(
+                    call,
+                    GetOffsetResponse.newBuilder()
+                            .setStatus(fails ? Statuses.of(Code.HA_NOT_AVAILABLE, "no leader") : Statuses.OK)
+                            .setOffset(committedOffset)
+                            .build());
+        }
+
         @Override
         public StreamObserver<TelemetryCommand> telemetry(StreamObserver<TelemetryCommand> responses) {
             return responses; // All settings are confirmed.
