@@ -267,7 +267,9 @@ class GoAndCppClientsTest {
         public void updateOffset(UpdateOffsetRequest request, StreamObserver<UpdateOffsetResponse> call) {
             CompletableFuture<Void> unused = replicated.thenRun(() -> {
                 committedOffset = request.getOffset();
-                respond(call, UpdateOffsetResponse.newBuilder().setStatus(Statuses.OK).build());
+                respond(
+                        call,
+                        UpdateOffsetResponse.newBuilder().setStatus(Statuses.OK).build());
             });
         }
 
