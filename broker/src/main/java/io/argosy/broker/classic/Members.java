@@ -91,10 +91,15 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
 
     @Override
     public void handle(CallContext context, WatchMembersRequest request, ResponseSink sink) {
+        handle(context, request, sink, () -> {});
+    }
+
+    /** @param onAdmitted runs on the thread of the timers before the response, if the caller is admitted as a member */
+    public void handle(CallContext context, WatchMembersRequest request, ResponseSink sink, Runnable onAdmitted) {
         String group = uses.group(context, request.getGroup().getName());
         // Other consumers of the group get nothing of these topics meanwhile.
         request.getTopicsList().forEach(topic -> uses.find(context, TopicUse.Use.SETTLE, topic.getName()));
-        soon(() -> serve(context, group, request, sink));
+        soon(() -> serve(context, group, request, sink, onAdmitted));
     }
 
     /**
@@ -109,7 +114,7 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
         soon(() -> Optional.ofNullable(groups.get(group)).ifPresent(known -> known.sought(places)));
     }
 
-    private void serve(CallContext context, String name, WatchMembersRequest request, ResponseSink sink) {
+    private void serve(CallContext context, String name, WatchMembersRequest request, ResponseSink sink, Runnable onAdmitted) {
         followLeadership();
         if (!leading) {
             sink.notLeader();
@@ -139,6 +144,9 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
             // The client keeps its queues after an error. With the list of another set, it would drop them.
             sink.refuse(new Refusal(Code.HA_NOT_AVAILABLE, "the consumer has not sent a heartbeat yet; try again"));
             return;
+        }
+        if (!request.getMember().isEmpty()) {
+            onAdmitted.run();
         }
         Member caller = Member.of(context.client(), request);
         if (timers.nanoTime() - settledNanos < 0) {

@@ -15,6 +15,7 @@ import io.argosy.proto.v1.FilterSummary;
 import io.argosy.proto.v1.MemberConflict;
 import io.argosy.proto.v2.Message;
 import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.session.ClientKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -103,6 +104,14 @@ public final class RemotingGroups implements RemotingConsumers {
         return groups.keySet().stream()
                 .filter(name -> !membership(name).members().isEmpty())
                 .collect(Collectors.toSet());
+    }
+
+    /** Returns the user of one of the group's remoting consumers; empty if none has called this leader. */
+    public Optional<String> user(String name) {
+        return membership(name).members().stream()
+                .filter(member -> !member.isAssumed())
+                .findFirst()
+                .map(member -> ClientKey.user(member.client()));
     }
 
     /** Returns the topics to which the group's remoting consumers subscribe. */

@@ -13,7 +13,7 @@ public record RecordConsumers(long timestampMillis, List<Change> changes) implem
 
     /**
      * @param owner whose share of the table the record uses
-     * @param value 0 deletes the record
+     * @param value 0 deletes the record, whichever owner it has
      */
     public record Change(String owner, UUID digest, long value) {}
 

@@ -4,11 +4,11 @@ import io.argosy.broker.command.RecordConsumers;
 import io.argosy.broker.group.ConsumerRecords;
 import io.argosy.broker.leader.Leadership;
 import io.argosy.broker.leader.Proposals;
-import io.argosy.broker.leader.RecentEntries;
 import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 
@@ -30,7 +30,7 @@ public final class ConsumerRecorder {
     private final InstantSource clock;
 
     /** Changes of {@link #pendingTerm} that are not applied yet, the oldest first. */
-    private final Map<RecentEntries.Key, Long> pending = new LinkedHashMap<>();
+    private final Map<UUID, RecordConsumers.Change> pending = new LinkedHashMap<>();
 
     private long pendingTerm;
     private boolean proposing;
@@ -61,19 +61,24 @@ public final class ConsumerRecorder {
     }
 
     /** Returns 0 if there is no such record. */
-    public synchronized long get(RecentEntries.Key key) {
+    public synchronized long get(UUID digest) {
         dropChangesOfEarlierTerm();
-        Long value = pending.get(key);
-        return value != null ? value : records.get(key.user(), key.digest());
+        RecordConsumers.Change change = pending.get(digest);
+        return change != null ? change.value() : records.get(digest);
     }
 
-    /** Sets a record, or deletes it if the value is 0. Has no effect on a follower. */
-    public void put(RecentEntries.Key key, long value) {
+    /** Deletes a record of any user. Has no effect on a follower. */
+    public void remove(UUID digest) {
+        put("", digest, 0);
+    }
+
+    /** Sets a record, which then uses this user's share of the table. Has no effect on a follower. */
+    public void put(String user, UUID digest, long value) {
         synchronized (this) {
-            if (get(key) == value || !leadership.view().self()) {
+            if (get(digest) == value || !leadership.view().self()) {
                 return;
             }
-            pending.put(key, value);
+            pending.put(digest, new RecordConsumers.Change(user, digest, value));
             if (pending.size() > PENDING_MAX) {
                 pending.remove(pending.keySet().iterator().next());
             }
@@ -95,11 +100,7 @@ public final class ConsumerRecorder {
                 return;
             }
             proposing = true;
-            changes = pending.entrySet().stream()
-                    .limit(RecordConsumers.CHANGES_MAX)
-                    .map(each -> new RecordConsumers.Change(
-                            each.getKey().user(), each.getKey().digest(), each.getValue()))
-                    .toList();
+            changes = pending.values().stream().limit(RecordConsumers.CHANGES_MAX).toList();
         }
         proposals.propose(new RecordConsumers(clock.millis(), changes), outcome -> {
             synchronized (this) {
@@ -107,8 +108,7 @@ public final class ConsumerRecorder {
                 if (!outcome.isDone()) {
                     return;
                 }
-                changes.forEach(change ->
-                        pending.remove(new RecentEntries.Key(change.owner(), change.digest()), change.value()));
+                changes.forEach(change -> pending.remove(change.digest(), change));
             }
             workers.execute(this::flush);
         });

@@ -46,9 +46,10 @@ public final class ReadPositions {
     }
 
     Reader reader(Caller caller, TopicView topic, int queueId, boolean remoting) {
+        String user = caller.identity().user();
+        // The digest alone identifies a consumer record, so it includes the user.
         return new Reader(
-                RecentEntries.keyOfUser(
-                        caller.identity().user(), caller.clientId(), topic.name(), Integer.toString(queueId)),
+                RecentEntries.keyOfUser(user, user, caller.clientId(), topic.name(), Integer.toString(queueId)),
                 topic.topicId(),
                 remoting);
     }
@@ -99,13 +100,13 @@ public final class ReadPositions {
                     .filter(offset -> offset > next)
                     .orElse(0L);
             positions.put(key, new Position(topicId, requested, next, deletedOffset, term));
-            records.ifPresent(consumers -> consumers.put(key, deletedOffset == 0 ? topicId : topicId + REDIRECTED));
+            records.ifPresent(consumers -> consumers.put(key.user(), key.digest(), deletedOffset == 0 ? topicId : topicId + REDIRECTED));
         }
 
         /** The client discards its offset and starts at the committed one. */
         void forget() {
             positions.remove(key);
-            records.ifPresent(consumers -> consumers.put(key, 0));
+            records.ifPresent(consumers -> consumers.remove(key.digest()));
         }
 
         private Optional<Position> last() {
@@ -113,7 +114,7 @@ public final class ReadPositions {
             if (local.filter(position -> position.term == term).isPresent()) {
                 return local;
             }
-            long recorded = records.map(consumers -> consumers.get(key)).orElse(0L);
+            long recorded = records.map(consumers -> consumers.get(key.digest())).orElse(0L);
             return recorded == 0 ? local : Optional.of(ofRecord(recorded));
         }
 

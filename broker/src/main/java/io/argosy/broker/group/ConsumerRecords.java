@@ -1,5 +1,7 @@
 package io.argosy.broker.group;
 
+import static java.util.Objects.requireNonNull;
+
 import io.argosy.broker.command.Command;
 import io.argosy.broker.command.RecordConsumers;
 import io.argosy.broker.state.CommandApplier;
@@ -11,7 +13,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,12 +26,14 @@ import java.util.UUID;
  * the leader layer knows (docs/adr/0035). A full table evicts the oldest record of the owner with the most records, so
  * one user cannot displace the others. The applier thread writes; any thread reads one record under the lock.
  *
+ * <p>The digest alone identifies a record. Its owner is the user who last changed it.
+ *
  * <p>A record is stored in {@link Family#META} under {@code consumer:}, its digest (16) and its owner (UTF-8). The
  * value is the number (8) and the record's position in the order of eviction (8).
  */
 public final class ConsumerRecords implements CommandApplier {
 
-    /** Replicas must agree on the limit, so another one needs a feature level. A record takes about 110 bytes. */
+    /** Replicas must agree on the limit, so another one needs a feature level. A record takes about 200 bytes. */
     static final int RECORDS_MAX = 50_000;
 
     private static final byte[] PREFIX = "consumer:".getBytes(StandardCharsets.US_ASCII);
@@ -36,11 +41,12 @@ public final class ConsumerRecords implements CommandApplier {
 
     private record Row(RecordConsumers.Change change, long order) {}
 
+    private final Map<UUID, RecordConsumers.Change> byDigest = new HashMap<>();
+
     /** Each owner's records, the oldest first. */
-    private final Map<String, Map<UUID, Long>> byOwner = new TreeMap<>();
+    private final Map<String, Set<UUID>> byOwner = new TreeMap<>();
 
     private final List<Row> unwritten = new ArrayList<>();
-    private int size;
 
     /** Loads what the store holds. */
     public ConsumerRecords(StateStore store) {
@@ -48,8 +54,9 @@ public final class ConsumerRecords implements CommandApplier {
     }
 
     /** Returns 0 if there is no such record. */
-    public synchronized long get(String owner, UUID digest) {
-        return byOwner.getOrDefault(owner, Map.of()).getOrDefault(digest, 0L);
+    public synchronized long get(UUID digest) {
+        RecordConsumers.Change record = byDigest.get(digest);
+        return record == null ? 0 : record.value();
     }
 
     @Override
@@ -59,9 +66,9 @@ public final class ConsumerRecords implements CommandApplier {
 
     @Override
     public synchronized void reload(StateStore store) {
+        byDigest.clear();
         byOwner.clear();
         unwritten.clear();
-        size = 0;
         List<Row> rows = new ArrayList<>();
         store.scan(Family.META, PREFIX, PREFIX_END, (key, value) -> {
             ByteBuffer name = ByteBuffer.wrap(key).position(PREFIX.length);
@@ -72,43 +79,44 @@ public final class ConsumerRecords implements CommandApplier {
             return true;
         });
         rows.sort(Comparator.comparingLong(Row::order));
-        rows.forEach(row -> apply(row.change));
+        rows.forEach(row -> add(row.change));
     }
 
     @Override
     public synchronized Object sequence(Entry entry, ByteBuffer payload, long entryTimeMillis) {
         long order = entry.index() * RecordConsumers.CHANGES_MAX;
         for (RecordConsumers.Change change : RecordConsumers.decode(payload).changes()) {
-            apply(change);
-            unwritten.add(new Row(change, order++));
-            if (size > RECORDS_MAX) {
-                RecordConsumers.Change eviction = eviction();
-                apply(eviction);
-                unwritten.add(new Row(eviction, 0));
+            delete(change.digest());
+            if (change.value() != 0) {
+                add(change);
+                unwritten.add(new Row(change, order));
+            }
+            order++;
+            if (byDigest.size() > RECORDS_MAX) {
+                delete(Collections.max(byOwner.values(), Comparator.comparingInt(Set::size))
+                        .iterator()
+                        .next());
             }
         }
         return NO_RESULT;
     }
 
-    private void apply(RecordConsumers.Change change) {
-        Map<UUID, Long> records = byOwner.computeIfAbsent(change.owner(), first -> new LinkedHashMap<>());
-        if (records.remove(change.digest()) != null) {
-            size--;
-        }
-        if (change.value() != 0) {
-            records.put(change.digest(), change.value());
-            size++;
-        } else if (records.isEmpty()) {
-            byOwner.remove(change.owner());
-        }
+    private void add(RecordConsumers.Change record) {
+        byDigest.put(record.digest(), record);
+        byOwner.computeIfAbsent(record.owner(), first -> new LinkedHashSet<>()).add(record.digest());
     }
 
-    private RecordConsumers.Change eviction() {
-        Map.Entry<String, Map<UUID, Long>> largest = Collections.max(
-                byOwner.entrySet(),
-                Comparator.comparingInt(owner -> owner.getValue().size()));
-        return new RecordConsumers.Change(
-                largest.getKey(), largest.getValue().keySet().iterator().next(), 0);
+    private void delete(UUID digest) {
+        RecordConsumers.Change record = byDigest.remove(digest);
+        if (record == null) {
+            return;
+        }
+        Set<UUID> owned = requireNonNull(byOwner.get(record.owner()));
+        owned.remove(digest);
+        if (owned.isEmpty()) {
+            byOwner.remove(record.owner());
+        }
+        unwritten.add(new Row(new RecordConsumers.Change(record.owner(), digest, 0), 0));
     }
 
     @Override

@@ -89,12 +89,9 @@ final class ClientCalls {
         });
 
         row(ClassicGrpc.getWatchMembersMethod(), (context, request, sink) -> {
-            // Members checks the permissions, and throws if one is missing.
-            members.handle(context, request, sink);
             String group = request.getGroup().getName();
-            if (!request.getMember().isEmpty()) {
-                leading.offsetConsumers().remotingConsumerSeen(group, context.clientId(), request.getMode());
-            }
+            // Members checks the permissions, and throws if one is missing.
+            members.handle(context, request, sink, () -> leading.offsetConsumers().remotingConsumerAdmitted(context, group, request.getMode()));
             request.getTopicsList().forEach(topic -> consuming.subscribed(group, topic.getName()));
         });
         row(ClassicGrpc.getLockQueuesMethod(), new QueueLocks(uses, leadership, parts.timers(), members.published()));

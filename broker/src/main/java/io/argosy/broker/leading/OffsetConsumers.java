@@ -3,6 +3,7 @@ package io.argosy.broker.leading;
 import io.argosy.broker.classic.RemotingGroups;
 import io.argosy.broker.group.AppliedProgress;
 import io.argosy.broker.group.QueueProgress;
+import io.argosy.broker.leader.Caller;
 import io.argosy.broker.leader.RecentEntries;
 import io.argosy.broker.session.ClientRegistry;
 import io.argosy.broker.session.SeenClient;
@@ -10,7 +11,7 @@ import io.argosy.broker.topic.TopicView;
 import io.argosy.proto.v1.ConsumerMode;
 import io.argosy.proto.v2.ClientType;
 import java.util.Collections;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,27 +54,32 @@ public final class OffsetConsumers {
         this.recorded = recorded;
     }
 
-    void remotingConsumerSeen(String group, String clientId, ConsumerMode mode) {
+    void remotingConsumerAdmitted(Caller caller, String group, ConsumerMode mode) {
+        String user = caller.identity().user();
         Kind kind = mode.getBroadcasting() ? Kind.BROADCAST : mode.getPulling() ? Kind.PULL : Kind.PUSH;
-        kinds.put(RecentEntries.key(group, clientId), kind);
-        recorded.setBroadcasts(group, kind == Kind.BROADCAST);
-        recorded.connected(group);
+        kinds.put(RecentEntries.key(group, caller.clientId()), kind);
+        recorded.setBroadcasts(user, group, kind == Kind.BROADCAST);
+        recorded.connected(user, group);
     }
 
     /** Updates the records of the consumer groups from the clients that are connected now. */
     void record() {
         Set<String> remotingGroups = remoting.names();
-        Set<String> byOffset = new HashSet<>(remotingGroups);
-        byOffset.addAll(clients.groupsWith((type, program) -> type == ClientType.PULL_CONSUMER));
+        Map<String, String> byOffset =
+                new HashMap<>(clients.usersByGroup((type, program) -> type == ClientType.PULL_CONSUMER));
+        remotingGroups.forEach(group -> remoting.user(group).ifPresent(user -> byOffset.put(group, user)));
         recorded.onlyConnected(byOffset);
-        clients.groupsWith((type, program) -> type != ClientType.PULL_CONSUMER || program.isArgosy()).stream()
-                .filter(group -> !remotingGroups.contains(group))
-                .forEach(group -> recorded.setBroadcasts(group, false));
+        clients.usersByGroup((type, program) -> type != ClientType.PULL_CONSUMER || program.isArgosy())
+                .forEach((group, user) -> {
+                    if (!remotingGroups.contains(group)) {
+                        recorded.setBroadcasts(user, group, false);
+                    }
+                });
     }
 
     /** A consumer group of the same name may have another type of consumers. */
     public void groupDeleted(String group) {
-        recorded.setBroadcasts(group, false);
+        recorded.forget(group);
     }
 
     /** Returns whether the group has neither consumers nor offsets in the topic, so that it may be a broadcast group. */

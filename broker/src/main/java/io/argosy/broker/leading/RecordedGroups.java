@@ -6,20 +6,19 @@ import io.argosy.broker.session.ClientRegistry;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
  * The two consumer records of a consumer group: whether it broadcasts, and the term since which it has had pull or
  * remoting consumers connected. See docs/adr/0035. Valid on the leader; thread-safe. No lock is held while a record
- * changes, because that may propose.
+ * changes, because that may propose. A record uses the share of the user whose consumer caused it.
  */
 final class RecordedGroups {
-
-    /** Not a valid user name, so the records of consumer groups have their own share of the table. */
-    private static final String OWNER = "consumer groups";
 
     private record Term(long number, long startNanos) {}
 
@@ -44,37 +43,49 @@ final class RecordedGroups {
         return recorder.get(broadcastKey(group)) != 0;
     }
 
-    void setBroadcasts(String group, boolean broadcasts) {
-        recorder.put(broadcastKey(group), broadcasts ? 1 : 0);
+    void setBroadcasts(String user, String group, boolean broadcasts) {
+        recorder.put(user, broadcastKey(group), broadcasts ? 1 : 0);
+    }
+
+    /** Deletes both records of the group. */
+    void forget(String group) {
+        recorder.remove(broadcastKey(group));
+        recorder.remove(connectedKey(group));
     }
 
     /** Records that the group has a pull or remoting consumer. */
-    void connected(String group) {
+    void connected(String user, String group) {
         long number = term().number;
-        synchronized (this) {
-            watched.add(group);
-        }
-        RecentEntries.Key key = connectedKey(group);
+        watch(group);
+        UUID key = connectedKey(group);
         if (recorder.get(key) == 0) {
-            recorder.put(key, number);
+            recorder.put(user, key, number);
         }
     }
 
-    /** Records that exactly these groups have pull or remoting consumers, as far as this leader knows. */
-    void onlyConnected(Set<String> groups) {
-        groups.forEach(this::connected);
+    private synchronized void watch(String group) {
+        watched.add(group);
+    }
+
+    /**
+     * Records that exactly these groups have pull or remoting consumers, as far as this leader knows.
+     *
+     * @param usersByGroup the user of one such consumer of each group
+     */
+    void onlyConnected(Map<String, String> usersByGroup) {
+        usersByGroup.forEach((group, user) -> connected(user, group));
         Set<String> left;
         synchronized (this) {
             term();
             left = new HashSet<>(watched);
-            left.removeAll(groups);
+            left.removeAll(usersByGroup.keySet());
             watched.removeAll(left);
         }
         for (String group : left) {
             if (reconnectTimeLeft(group).isPresent()) {
-                connected(group);
+                watch(group);
             } else {
-                recorder.put(connectedKey(group), 0);
+                recorder.remove(connectedKey(group));
             }
         }
     }
@@ -98,11 +109,11 @@ final class RecordedGroups {
         return term;
     }
 
-    private static RecentEntries.Key broadcastKey(String group) {
-        return RecentEntries.keyOfUser(OWNER, "broadcasts", group);
+    private static UUID broadcastKey(String group) {
+        return RecentEntries.key("broadcasts", group).digest();
     }
 
-    private static RecentEntries.Key connectedKey(String group) {
-        return RecentEntries.keyOfUser(OWNER, "connected", group);
+    private static UUID connectedKey(String group) {
+        return RecentEntries.key("connected", group).digest();
     }
 }

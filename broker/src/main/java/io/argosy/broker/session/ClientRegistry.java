@@ -567,15 +567,15 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         return counts;
     }
 
-    /** Returns the consumer groups that have a living client whose type and program match. */
-    public Set<String> groupsWith(BiPredicate<ClientType, ClientProgram> matches) {
-        Set<String> groups = new HashSet<>();
-        for (Client client : clients.values()) {
+    /** Returns the consumer groups that have a living client whose type and program match, with one such client's user. */
+    public Map<String, String> usersByGroup(BiPredicate<ClientType, ClientProgram> matches) {
+        Map<String, String> users = new HashMap<>();
+        clients.forEach((key, client) -> {
             if (!client.group.isEmpty() && matches.test(client.type, client.program) && lives(client)) {
-                groups.add(client.group);
+                users.put(client.group, ClientKey.user(key));
             }
-        }
-        return groups;
+        });
+        return users;
     }
 
     /** What living clients read, by group; on the leader those of all replicas. */

@@ -34,32 +34,44 @@ class ConsumerRecordsTest {
 
     @Test
     void changesAndDeletionsSurviveARestart() {
-        apply(List.of(new Change("Grüße", digest(1), 5), new Change("", digest(1), 6), new Change("", digest(2), 7)));
-        apply(List.of(new Change("", digest(1), 8), new Change("", digest(2), 0)));
+        apply(List.of(new Change("Grüße", digest(1), 5), new Change("", digest(3), 6), new Change("", digest(2), 7)));
+        apply(List.of(new Change("", digest(3), 8), new Change("", digest(2), 0)));
 
         records = new ConsumerRecords(store);
 
-        assertThat(records.get("Grüße", digest(1))).isEqualTo(5);
-        assertThat(records.get("", digest(1))).isEqualTo(8);
-        assertThat(records.get("", digest(2))).isZero();
+        assertThat(records.get(digest(1))).isEqualTo(5);
+        assertThat(records.get(digest(3))).isEqualTo(8);
+        assertThat(records.get(digest(2))).isZero();
+    }
+
+    @Test
+    void anotherOwnerReplacesOrDeletesARecord() {
+        apply(List.of(new Change("alice", digest(1), 5), new Change("alice", digest(2), 6)));
+        apply(List.of(new Change("bob", digest(1), 7), new Change("bob", digest(2), 7)));
+        apply(List.of(new Change("", digest(2), 0)));
+
+        records = new ConsumerRecords(store);
+
+        assertThat(records.get(digest(1))).isEqualTo(7);
+        assertThat(records.get(digest(2))).isZero();
     }
 
     @Test
     void aFullTableEvictsTheOldestRecordOfTheLargestOwnerEvenAfterARestart() {
-        apply(List.of(new Change("small", digest(0), 1)));
+        apply(List.of(new Change("small", digest(-1), 1)));
         for (int first = 0; first < ConsumerRecords.RECORDS_MAX; first += RecordConsumers.CHANGES_MAX) {
             apply(IntStream.range(first, first + RecordConsumers.CHANGES_MAX)
                     .mapToObj(number -> new Change("large", digest(number), 1))
                     .toList());
         }
         records = new ConsumerRecords(store);
-        assertThat(records.get("large", digest(0))).isZero();
-        assertThat(records.get("large", digest(1))).isOne();
+        assertThat(records.get(digest(0))).isZero();
+        assertThat(records.get(digest(1))).isOne();
 
-        apply(List.of(new Change("small", digest(1), 1)));
+        apply(List.of(new Change("small", digest(-2), 1)));
 
-        assertThat(records.get("large", digest(1))).isZero();
-        assertThat(records.get("large", digest(2))).isOne();
-        assertThat(records.get("small", digest(0))).isOne();
+        assertThat(records.get(digest(1))).isZero();
+        assertThat(records.get(digest(2))).isOne();
+        assertThat(records.get(digest(-1))).isOne();
     }
 }

@@ -14,8 +14,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class RecordedGroupsTest implements Leadership {
@@ -49,36 +49,36 @@ class RecordedGroupsTest implements Leadership {
 
     @Test
     void onlyANewLeaderWaitsForConnectedConsumersAndOnlyOnce() {
-        groups.onlyConnected(Set.of("g"));
+        groups.onlyConnected(Map.of("g", "user"));
         assertThat(groups.reconnectTimeLeft("g")).isEmpty();
 
         term++;
-        groups.onlyConnected(Set.of());
+        groups.onlyConnected(Map.of());
         pass(Duration.ofSeconds(5));
-        groups.onlyConnected(Set.of());
+        groups.onlyConnected(Map.of());
         assertThat(groups.reconnectTimeLeft("g")).contains(ClientRegistry.GRACE.minusSeconds(5));
         pass(ClientRegistry.GRACE);
         assertThat(groups.reconnectTimeLeft("g")).isEmpty();
 
-        groups.onlyConnected(Set.of());
+        groups.onlyConnected(Map.of());
         term++;
         assertThat(groups.reconnectTimeLeft("g")).isEmpty();
     }
 
     @Test
     void theFirstConsumerThatReconnectsDoesNotEndTheWait() {
-        groups.connected("g");
+        groups.connected("user", "g");
         term++;
 
-        groups.connected("g");
+        groups.connected("user", "g");
 
         assertThat(groups.reconnectTimeLeft("g")).isPresent();
     }
 
     @Test
     void aNewLeaderDoesNotWaitForConsumersThatHadStopped() {
-        groups.connected("g");
-        groups.onlyConnected(Set.of());
+        groups.connected("user", "g");
+        groups.onlyConnected(Map.of());
 
         term++;
 
@@ -87,10 +87,10 @@ class RecordedGroupsTest implements Leadership {
 
     @Test
     void anUnchangedRecordWritesNoEntry() {
-        groups.setBroadcasts("g", true);
+        groups.setBroadcasts("user", "g", true);
 
-        groups.setBroadcasts("g", true);
-        groups.setBroadcasts("other", false);
+        groups.setBroadcasts("user", "g", true);
+        groups.setBroadcasts("user", "other", false);
 
         assertThat(raft.entries()).hasSize(1);
     }
@@ -98,7 +98,7 @@ class RecordedGroupsTest implements Leadership {
     @Test
     void aChangeThatTheLogRejectedIsProposedAgain() {
         raft.refuseWith(new ProposeResult.Busy("disk full"));
-        groups.setBroadcasts("g", true);
+        groups.setBroadcasts("user", "g", true);
         raft.refuseNothing();
 
         recorder.flush();
@@ -111,7 +111,7 @@ class RecordedGroupsTest implements Leadership {
     void belowTheFeatureLevelARecordLastsForTheTermAndWritesNoEntry() {
         featureOn = false;
 
-        groups.setBroadcasts("g", true);
+        groups.setBroadcasts("user", "g", true);
 
         assertThat(groups.broadcasts("g")).isTrue();
         assertThat(raft.entries()).isEmpty();
