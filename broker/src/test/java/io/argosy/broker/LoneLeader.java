@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.function.LongSupplier;
 
 /** The two lower floors of a broker that is alone in its group, at the newest feature level, without doors. */
 public final class LoneLeader implements AutoCloseable {
@@ -35,6 +36,10 @@ public final class LoneLeader implements AutoCloseable {
 
     /** @param folder for files that the floors need */
     public LoneLeader(Access access, Path folder) throws IOException {
+        this(access, folder, System::nanoTime);
+    }
+
+    LoneLeader(Access access, Path folder, LongSupplier nanoClock) throws IOException {
         apply(new RaiseLevel(1, Feature.LEVEL_KNOWN));
         leading = new Leading(
                 new Leading.Parts(
@@ -54,7 +59,7 @@ public final class LoneLeader implements AutoCloseable {
                         LevelHold.open(folder),
                         InstantSource.system(),
                         () -> true,
-                        System::nanoTime),
+                        nanoClock),
                 lifecycle);
     }
 

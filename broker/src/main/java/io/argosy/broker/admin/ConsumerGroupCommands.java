@@ -234,7 +234,8 @@ final class ConsumerGroupCommands {
 
     void deleteGroup(DeleteGroupRequest request, OperatorCall<DeleteGroupResponse> call) {
         String name = request.getName();
-        if (parts.state().progress().group(name).isEmpty()) {
+        boolean stored = parts.state().progress().group(name).isPresent();
+        if (!stored && !parts.leading().offsetConsumers().isRecordedAsBroadcast(name)) {
             call.end(noSuchGroup(name));
             return;
         }
@@ -244,6 +245,11 @@ final class ConsumerGroupCommands {
         }
         parts.leading().remotingGroups().forget(name, anyTopic -> true);
         parts.leading().offsetConsumers().groupDeleted(name);
+        if (!stored) {
+            // A broadcast group has no offsets, so only its record existed, and there is nothing to restore.
+            call.end(AdminAnswers.OK);
+            return;
+        }
         long untilMillis = call.deletedUntil(request.getForGood(), clock.millis());
         parts.leading()
                 .consuming()

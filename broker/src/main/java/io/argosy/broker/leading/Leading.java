@@ -179,7 +179,10 @@ public final class Leading {
                 state.progress(),
                 () -> leadership.view().self() && state.features().isOn(Feature.SETTINGS),
                 clients::clientsOf,
-                group -> consuming.deleteGroup(group, deletion -> {}),
+                group -> {
+                    offsetConsumers.groupDeleted(group);
+                    consuming.deleteGroup(group, deletion -> {});
+                },
                 clock,
                 parts.nanoClock);
         deletionsDue = new DeletionsDue(

@@ -29,9 +29,6 @@ public final class OffsetConsumers {
     /** Client IDs in one error message. */
     private static final int NAMED_MAX = 3;
 
-    private static final String NO_LONGER_BROADCASTS =
-            ". If the consumer group no longer broadcasts, start one of its new consumers first";
-
     /** Of a remoting consumer. Only a push consumer follows an offset reset while it runs. */
     private enum Kind {
         PUSH,
@@ -75,6 +72,11 @@ public final class OffsetConsumers {
                         recorded.setBroadcasts(user, group, false);
                     }
                 });
+    }
+
+    /** Returns whether the group's most recent consumer broadcasts. Nothing else may be stored of such a group. */
+    public boolean isRecordedAsBroadcast(String group) {
+        return recorded.broadcasts(group);
     }
 
     /** A consumer group of the same name may have another type of consumers. */
@@ -133,14 +135,19 @@ public final class OffsetConsumers {
     public Optional<String> startProblem(String group) {
         return recorded.broadcasts(group)
                 ? Optional.of("consumer group " + group + " has broadcast consumers, which ignore --from: call"
-                        + " setConsumeFromWhere() in the application" + NO_LONGER_BROADCASTS)
+                        + " setConsumeFromWhere() in the application" + noLongerBroadcasts(group))
                 : Optional.empty();
     }
 
     private static String broadcastProblem(String group) {
         return "consumer group " + group + " has broadcast consumers, which store their offsets locally: stop each"
                 + " consumer, edit or delete its offsets.json under ~/.rocketmq_offsets, and restart it"
-                + NO_LONGER_BROADCASTS;
+                + noLongerBroadcasts(group);
+    }
+
+    private static String noLongerBroadcasts(String group) {
+        return ". If the consumer group no longer broadcasts, first start one of its new consumers, or delete it with"
+                + " 'argosy group delete " + group + "'";
     }
 
     /** @param includeUndeclared also consumers that assign queues themselves and may not report their topics */

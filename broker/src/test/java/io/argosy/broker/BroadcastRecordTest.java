@@ -1,0 +1,112 @@
+package io.argosy.broker;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.command.Command;
+import io.argosy.broker.command.ConfigureGroup;
+import io.argosy.broker.command.GroupSettings;
+import io.argosy.broker.command.RecordConsumers;
+import io.argosy.broker.leader.Access;
+import io.argosy.broker.leader.CallContext;
+import io.argosy.proto.v1.ConsumerMode;
+import io.argosy.proto.v1.WatchMembersRequest;
+import io.argosy.proto.v2.Resource;
+import io.argosy.raft.Role;
+import io.argosy.raft.RoleChange;
+import io.argosy.wire.access.Identity;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** When the leader records that a consumer group broadcasts, for which user, and when it deletes that record. */
+@Timeout(60)
+class BroadcastRecordTest {
+
+    private final AtomicLong nowNanos = new AtomicLong();
+    private LoneLeader leader;
+
+    @BeforeEach
+    void start(@TempDir Path folder) throws IOException {
+        leader = new LoneLeader(Access.OPEN, folder, nowNanos::get);
+        long term = leader.raft().status().term();
+        leader.leading().leadership().roleChanged(new RoleChange(Role.LEADER, term, Optional.empty()));
+        // The replica serves once it has applied an entry of its term.
+        leader.apply(new ConfigureGroup(1, "g", GroupSettings.NONE));
+    }
+
+    @AfterEach
+    void stop() {
+        leader.close();
+    }
+
+    @Test
+    void theRecordsOfAConsumerGroupUseTheShareOfItsConsumersUser() {
+        join("alice", "g", "connection");
+        look();
+
+        assertThat(leader.raft().entries().stream()
+                        .filter(entry -> Command.kindOf(entry.payload()) == Command.Kind.RECORD_CONSUMERS)
+                        .flatMap(entry -> RecordConsumers.decode(entry.payload()).changes().stream())
+                        .map(RecordConsumers.Change::owner))
+                .containsOnly("alice");
+    }
+
+    @Test
+    void aRejectedConsumerLeavesNoRecord() {
+        // A connection takes one of 50,000 slots for every 512 characters of its name.
+        join("alice", "admitted", "c".repeat(50_000 * 512));
+
+        join("alice", "rejected", "connection");
+
+        assertThat(leader.leading().remotingGroups().names()).containsExactly("admitted");
+        assertThat(broadcasts("admitted")).isTrue();
+        assertThat(broadcasts("rejected")).isFalse();
+    }
+
+    @Test
+    void theExpiryOfAConsumerGroupDeletesItsRecord() {
+        join("alice", "g", "connection");
+        look();
+        assertThat(broadcasts("g")).isTrue();
+
+        nowNanos.addAndGet(Duration.ofDays(8).toNanos());
+        look();
+
+        assertThat(broadcasts("g")).isFalse();
+    }
+
+    /** Returns once the leader has admitted or rejected the broadcast consumer. */
+    private void join(String user, String group, String connection) {
+        WatchMembersRequest request = WatchMembersRequest.newBuilder()
+                .setGroup(Resource.newBuilder().setName(group))
+                .setMember("member")
+                .setConnection(connection)
+                .setMode(ConsumerMode.newBuilder().setBroadcasting(true))
+                .build();
+        CallContext context = new CallContext("member", new Identity(user, ""), "", "JAVA", "", "", "", 0, 0);
+        requireNonNull(leader.leading().calls().get("WatchMembers"))
+                .answers()
+                .handle(context, request.toByteString(), new LeaderUnderTest.Answer());
+        // The timers have one thread, on which the leader also handles the request.
+        CompletableFuture<Boolean> handled = new CompletableFuture<>();
+        var unused = leader.leading().timers().schedule(0, () -> handled.complete(true));
+        handled.join();
+    }
+
+    private void look() {
+        leader.leading().look(replica -> new CompletableFuture<>());
+    }
+
+    private boolean broadcasts(String group) {
+        return leader.leading().offsetConsumers().startProblem(group).isPresent();
+    }
+}
