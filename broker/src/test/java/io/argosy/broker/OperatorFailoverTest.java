@@ -3,6 +3,7 @@ package io.argosy.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.session.ClientRegistry;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ConsumeResult;
 import io.argosy.proto.v1.AdminCode;
@@ -52,33 +53,46 @@ class OperatorFailoverTest {
     private static final List<FrameClient> connections = new ArrayList<>();
     private static LocalCluster cluster;
     private static AdminGrpc.AdminBlockingStub admin;
+    private static int leader;
     private static int port;
     private static int messageIds;
 
     private static Consumer push;
     private static Consumer broadcast;
     private static Consumer redirected;
+    private static Consumer recovered;
     private static Consumer restarted;
     private static Consumer untouched;
+    private static Responses afterFailover;
 
     /** Its consumer group and its topic, which has one queue, have the same name. */
     private record Consumer(String name, FrameClient connection) {
 
         /** Creates the topic with two messages and the consumer group, connects, and reads both messages. */
         static Consumer start(String name, String model) throws IOException {
-            Consumer consumer = new Consumer(name, new FrameClient(port, "app", "secret"));
-            connections.add(consumer.connection);
-            consumer.createTopic("old0", "old1");
+            Consumer consumer = open(name);
             done(admin.configureGroup(ConfigureGroupRequest.newBuilder()
                             .setName(name)
                             .setCreate(true)
                             .build())
                     .getStatus());
-            ok(consumer.connection.request(HEARTBEAT, Map.of(), """
+            consumer.join(model);
+            return consumer;
+        }
+
+        /** Connects, and creates the topic with two messages. */
+        static Consumer open(String name) throws IOException {
+            Consumer consumer = new Consumer(name, new FrameClient(port, "app", "secret"));
+            connections.add(consumer.connection);
+            consumer.createTopic("old0", "old1");
+            return consumer;
+        }
+
+        void join(String model) throws IOException {
+            ok(connection.request(HEARTBEAT, Map.of(), """
                     {"clientID":"%s","consumerDataSet":[{"groupName":"%s","messageModel":"%s",
                     "subscriptionDataSet":[{"topic":"%s","subString":"*"}]}]}""".formatted(name, name, model, name)));
-            assertThat(consumer.bodiesFrom(0)).hasSize(2);
-            return consumer;
+            assertThat(bodiesFrom(0)).hasSize(2);
         }
 
         void createTopic(String... bodies) throws IOException {
@@ -134,13 +148,33 @@ class OperatorFailoverTest {
         }
     }
 
+    /** The responses to the commands that running consumers would overwrite. */
+    private record Responses(AdminStatus seek, AdminStatus move, AdminStatus forget, AdminStatus delete) {
+
+        static Responses ofCommandsOn(String group) {
+            return new Responses(
+                    OperatorFailoverTest.seek(group, group).getStatus(),
+                    admin.buryMessage(BuryMessageRequest.newBuilder()
+                                    .setGroup(group)
+                                    .setTopic("untouched")
+                                    .build())
+                            .getStatus(),
+                    admin.forgetTopic(ForgetTopicRequest.newBuilder()
+                                    .setGroup(group)
+                                    .setTopic(group)
+                                    .build())
+                            .getStatus(),
+                    OperatorFailoverTest.delete(group));
+        }
+    }
+
     @BeforeAll
+    @Timeout(300)
     static void failOver() throws Exception {
         cluster = LocalCluster.start(folder, 3);
-        int first = cluster.awaitLeader();
-        int second = first % 3 + 1;
-        admin = cluster.admin(first).withDeadline(null);
-        port = cluster.config(first).listen().client().port();
+        leader = cluster.awaitLeader();
+        admin = cluster.admin(leader).withDeadline(null);
+        port = cluster.config(leader).listen().client().port();
 
         Consumer.start("stopped-broadcast", "BROADCASTING").stop();
         Consumer.start("former-broadcast", "BROADCASTING").stop();
@@ -149,22 +183,36 @@ class OperatorFailoverTest {
         push = Consumer.start("push", "CLUSTERING");
         broadcast = Consumer.start("broadcast", "BROADCASTING");
         redirected = Consumer.start("redirected", "CLUSTERING");
+        recovered = Consumer.start("recovered", "CLUSTERING");
         restarted = Consumer.start("restarted", "CLUSTERING");
         untouched = Consumer.start("untouched", "BROADCASTING");
-        for (Consumer consumer : List.of(push, broadcast, redirected, restarted)) {
+        for (Consumer consumer : List.of(push, broadcast, redirected, recovered, restarted)) {
             consumer.recreateTopic();
         }
         assertThat(redirected.pull(2, 1).code()).isEqualTo(OFFSET_MOVED);
         ok(redirected.pull(0, 1));
-        redirected.commit(1);
-        await().atMost(Duration.ofSeconds(60))
-                .until(() -> cluster.broker(first).leading().consumerRecorder().isIdle());
+        assertThat(recovered.pull(2, 1).code()).isEqualTo(OFFSET_MOVED);
+        ok(recovered.pull(0, 1));
+        recovered.commit(1);
 
+        // The rejections end after the grace period, so a machine that stalls for that long repeats the failover.
+        long startNanos;
+        do {
+            await().atMost(Duration.ofSeconds(60))
+                    .until(() -> cluster.broker(leader).leading().consumerRecorder().isIdle());
+            startNanos = System.nanoTime();
+            transferLeadership();
+            afterFailover = Responses.ofCommandsOn("unseen");
+        } while (System.nanoTime() - startNanos >= ClientRegistry.GRACE.toNanos());
+    }
+
+    private static void transferLeadership() throws Exception {
+        leader = leader % 3 + 1;
         done(admin.transferLeadership(
-                        TransferLeadershipRequest.newBuilder().setToId(second).build())
+                        TransferLeadershipRequest.newBuilder().setToId(leader).build())
                 .getStatus());
-        assertThat(cluster.awaitLeader()).isEqualTo(second);
-        admin = cluster.admin(second).withDeadline(null);
+        assertThat(cluster.awaitLeader()).isEqualTo(leader);
+        admin = cluster.admin(leader).withDeadline(null);
     }
 
     @AfterAll
@@ -201,7 +249,14 @@ class OperatorFailoverTest {
         redirected.commit(2);
 
         assertThat(redirected.bodiesFrom(1)).containsExactly("new1", "new2");
-        assertThat(redirected.committed()).isEqualTo("1");
+        assertThat(redirected.committed()).isEqualTo("0");
+    }
+
+    @Test
+    void aConsumerThatHasCommittedInTheNewTopicCanCommitBeforeItsFirstPullFromTheNewLeader() throws IOException {
+        recovered.commit(2);
+
+        assertThat(recovered.committed()).isEqualTo("2");
     }
 
     @Test
@@ -214,28 +269,37 @@ class OperatorFailoverTest {
 
     @Test
     void commandsThatRunningConsumersWouldOverwriteAreRejectedUntilTheLeaderKnowsThem() {
-        rejected(seek("unseen", "unseen").getStatus(), "run this command again in");
-        rejected(
-                admin.buryMessage(BuryMessageRequest.newBuilder()
-                                .setGroup("unseen")
-                                .setTopic("untouched")
-                                .build())
-                        .getStatus(),
-                "run this command again in");
+        rejected(afterFailover.seek, "run this command again in");
+        rejected(afterFailover.move, "run this command again in");
         // These two have another reason once the leader has seen the consumer.
-        rejected(
-                admin.forgetTopic(ForgetTopicRequest.newBuilder()
-                                .setGroup("unseen")
-                                .setTopic("unseen")
-                                .build())
-                        .getStatus(),
-                "consumers");
-        rejected(
-                admin.deleteGroup(DeleteGroupRequest.newBuilder()
-                                .setName("unseen")
-                                .build())
-                        .getStatus(),
-                "consumers");
+        rejected(afterFailover.forget, "consumers");
+        rejected(afterFailover.delete, "consumers");
+    }
+
+    @Test
+    void deletingABroadcastGroupThatIsNotStoredFreesItsName() throws IOException {
+        Consumer consumer = Consumer.open("unstored");
+        consumer.join("BROADCASTING");
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> cluster.broker(leader)
+                        .leading()
+                        .offsetConsumers()
+                        .startProblem("unstored")
+                        .isPresent());
+        ConfigureGroupRequest create = ConfigureGroupRequest.newBuilder()
+                .setName("unstored")
+                .setCreate(true)
+                .setStartsAtEnd(true)
+                .build();
+        AdminStatus rejection = admin.configureGroup(create).getStatus();
+        consumer.stop();
+
+        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+            done(delete("unstored"));
+            done(admin.configureGroup(create).getStatus());
+        });
+        rejected(rejection, "argosy group delete unstored");
+        assertThat(delete("never-seen").getCode()).isEqualTo(AdminCode.ADMIN_CODE_NOT_FOUND);
     }
 
     @Test
@@ -270,6 +334,11 @@ class OperatorFailoverTest {
 
         done(response.getStatus());
         assertThat(response.getConsumersUnknown()).isTrue();
+    }
+
+    private static AdminStatus delete(String group) {
+        return admin.deleteGroup(DeleteGroupRequest.newBuilder().setName(group).build())
+                .getStatus();
     }
 
     private static AdminStatus startAtLatest(String group) {

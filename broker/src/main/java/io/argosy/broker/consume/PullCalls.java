@@ -93,10 +93,14 @@ final class PullCalls {
         if (request.getOffset() < 0) {
             throw illegalOffset(request.getOffset());
         }
-        if (isStaleCommit(context, request, queue)) {
+        ReadPositions.Reader reader = consuming
+                .positions()
+                .reader(context, topicOf(queue), queue.queueId(), isClassic(request.getUnknownFields()));
+        if (reader.isStaleCommit(request.getOffset())) {
             startInNewTopic(queue, sink);
             return;
         }
+        reader.committed(request.getOffset());
         long before = consuming.parts().applied().pullOffset(queue).orElse(request.getOffset());
         ProgressChange change = isClassic(request.getUnknownFields())
                 ? consuming.movedTo(queue, consuming.remoting().commit(context, queue, request.getOffset()))
@@ -105,14 +109,6 @@ final class PullCalls {
                 .loop()
                 .execute(() -> consuming.term().whenLeading(() -> commit(queue, change, sink), sink::notLeader));
         consuming.parts().liveness().took(context.client(), (int) Math.max(0, request.getOffset() - before));
-    }
-
-    /** Returns whether the offset belongs to a deleted topic of the same name. */
-    private boolean isStaleCommit(CallContext context, UpdateOffsetRequest request, QueueRef queue) {
-        return consuming
-                .positions()
-                .reader(context, topicOf(queue), queue.queueId(), isClassic(request.getUnknownFields()))
-                .isStaleCommit(request.getOffset());
     }
 
     /** Replaces a stale commit: the group has read nothing of the new topic, unless it has an offset there. */

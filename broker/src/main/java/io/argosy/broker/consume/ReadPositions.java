@@ -22,7 +22,8 @@ public final class ReadPositions {
      * The client continues at an offset from {@code requested} to {@code next}, depending on whether the response
      * reached it.
      *
-     * @param deletedOffset where the client was in the deleted topic; 0 once it has read as far in this one
+     * @param deletedOffset where the client was in the deleted topic; 0 once it has read as far in this one, or has
+     *     committed a message of this one
      * @param term in which a remoting consumer read; it may have read on under another leader since
      */
     private record Position(int topicId, long requested, long next, long deletedOffset, long term) {
@@ -99,8 +100,19 @@ public final class ReadPositions {
             long deletedOffset = last().map(known -> known.topicId == topicId ? known.deletedOffset : known.next)
                     .filter(offset -> offset > next)
                     .orElse(0L);
-            positions.put(key, new Position(topicId, requested, next, deletedOffset, term));
-            records.ifPresent(consumers -> consumers.put(key.user(), key.digest(), deletedOffset == 0 ? topicId : topicId + REDIRECTED));
+            store(new Position(topicId, requested, next, deletedOffset, term));
+        }
+
+        /** Records an accepted commit. After a commit above 0, the client no longer has an offset of the deleted topic. */
+        void committed(long offset) {
+            last().filter(last -> offset > 0 && last.topicId == topicId && last.deletedOffset != 0)
+                    .ifPresent(last -> store(new Position(topicId, last.requested, last.next, 0, term)));
+        }
+
+        private void store(Position position) {
+            positions.put(key, position);
+            long value = position.deletedOffset == 0 ? topicId : topicId + REDIRECTED;
+            records.ifPresent(consumers -> consumers.put(key.user(), key.digest(), value));
         }
 
         /** The client discards its offset and starts at the committed one. */
