@@ -199,7 +199,8 @@ class OperatorFailoverTest {
         long startNanos;
         do {
             await().atMost(Duration.ofSeconds(60))
-                    .until(() -> cluster.broker(leader).leading().consumerRecorder().isIdle());
+                    .until(() ->
+                            cluster.broker(leader).leading().consumerRecorder().isIdle());
             startNanos = System.nanoTime();
             transferLeadership();
             afterFailover = Responses.ofCommandsOn("unseen");

@@ -114,7 +114,8 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
         soon(() -> Optional.ofNullable(groups.get(group)).ifPresent(known -> known.sought(places)));
     }
 
-    private void serve(CallContext context, String name, WatchMembersRequest request, ResponseSink sink, Runnable onAdmitted) {
+    private void serve(
+            CallContext context, String name, WatchMembersRequest request, ResponseSink sink, Runnable onAdmitted) {
         followLeadership();
         if (!leading) {
             sink.notLeader();

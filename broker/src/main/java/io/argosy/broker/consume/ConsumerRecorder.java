@@ -100,7 +100,8 @@ public final class ConsumerRecorder {
                 return;
             }
             proposing = true;
-            changes = pending.values().stream().limit(RecordConsumers.CHANGES_MAX).toList();
+            changes =
+                    pending.values().stream().limit(RecordConsumers.CHANGES_MAX).toList();
         }
         proposals.propose(new RecordConsumers(clock.millis(), changes), outcome -> {
             synchronized (this) {

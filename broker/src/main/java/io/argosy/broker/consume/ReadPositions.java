@@ -126,7 +126,8 @@ public final class ReadPositions {
             if (local.filter(position -> position.term == term).isPresent()) {
                 return local;
             }
-            long recorded = records.map(consumers -> consumers.get(key.digest())).orElse(0L);
+            long recorded =
+                    records.map(consumers -> consumers.get(key.digest())).orElse(0L);
             return recorded == 0 ? local : Optional.of(ofRecord(recorded));
         }
 

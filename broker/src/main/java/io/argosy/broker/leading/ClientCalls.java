@@ -91,7 +91,11 @@ final class ClientCalls {
         row(ClassicGrpc.getWatchMembersMethod(), (context, request, sink) -> {
             String group = request.getGroup().getName();
             // Members checks the permissions, and throws if one is missing.
-            members.handle(context, request, sink, () -> leading.offsetConsumers().remotingConsumerAdmitted(context, group, request.getMode()));
+            members.handle(
+                    context,
+                    request,
+                    sink,
+                    () -> leading.offsetConsumers().remotingConsumerAdmitted(context, group, request.getMode()));
             request.getTopicsList().forEach(topic -> consuming.subscribed(group, topic.getName()));
         });
         row(ClassicGrpc.getLockQueuesMethod(), new QueueLocks(uses, leadership, parts.timers(), members.published()));
