@@ -97,7 +97,7 @@ public final class TopicDoor {
         this.clock = clock;
     }
 
-    /** Returns the number of {@link #find} calls so far. Every send request makes at least one. Any thread. */
+    /** Returns the number of topic lookups for sends so far. Every send request makes at least one. Any thread. */
     public long lookupCount() {
         return lookups.sum();
     }
@@ -114,6 +114,7 @@ public final class TopicDoor {
 
     /** Returns the topic if it exists and accepts the caller's messages now. Otherwise {@link #find} says why not. */
     Optional<TopicView> accepting(Caller caller, String name) {
+        lookups.increment();
         try {
             return gate.closed().isPresent()
                     ? Optional.empty()

@@ -9,6 +9,7 @@ import io.argosy.broker.command.Command;
 import io.argosy.broker.command.Command.Kind;
 import io.argosy.broker.command.CreateTopic;
 import io.argosy.broker.command.RaiseLevel;
+import io.argosy.broker.due.Delays;
 import io.argosy.broker.feature.Feature;
 import io.argosy.broker.leader.CallContext;
 import io.argosy.broker.leader.Proposals.Outcome;
@@ -62,9 +63,13 @@ class MultiQueueEntriesTest {
 
     /** Returns the base offset or the error code of each batch. */
     private List<String> publish(List<byte[]> batches) {
+        return publish(leader.publishCompact(), batches);
+    }
+
+    private static List<String> publish(PublishCompact target, List<byte[]> batches) {
         Map<Integer, String> results = new TreeMap<>();
         PublishCompact.Request request =
-                leader.publishCompact().request(new CallContext("c", "", "", "", "", 0), "orders", batches.size());
+                target.request(new CallContext("c", "", "", "", "", 0), "orders", batches.size());
         for (int i = 0; i < batches.size(); i++) {
             int ordinal = i;
             request.publish(
@@ -109,6 +114,23 @@ class MultiQueueEntriesTest {
         assertThat(publishedKinds()).containsExactly(Kind.PUBLISH_MULTI, Kind.PUBLISH_MULTI);
         assertThat(bodies(7)).containsExactly("7a1", "7b1", "7a2", "7b2");
         assertThat(leader.compact.stored().messages()).isEqualTo(4 * QUEUES);
+    }
+
+    @Test
+    void aRequestThatSharesEntriesCountsAsASendForThePacingOfReleases() {
+        TopicDoor door = new TopicDoor(
+                leader.proposals,
+                leader.topics,
+                leader.autoCreate,
+                CreateTopic.RETENTION_DEFAULT,
+                leader.gate,
+                leader.clock);
+        Delays delays = new Delays("g1", leader.features, leader.waiting, () -> true);
+
+        publish(new PublishCompact(leader.proposals, door, leader.features, delays, leader.clock), round(1));
+
+        assertThat(publishedKinds()).containsExactly(Kind.PUBLISH_MULTI);
+        assertThat(door.lookupCount()).isPositive();
     }
 
     @Test
