@@ -42,6 +42,12 @@ public final class CompactApplier implements CommandApplier {
     /** How many are remembered at most; about 70 bytes each. */
     static final int ROWS_MAX = 1_000_000;
 
+    /**
+     * The maximum number of multi-queue entries with remembered batches; about 85 bytes each. Replicas must agree on
+     * the limit, so another value needs a feature level.
+     */
+    private static final int ENTRY_ROWS_MAX = 1 << 17;
+
     /** In place of an offset. */
     private static final long MISPLACED = -1;
 
@@ -63,12 +69,12 @@ public final class CompactApplier implements CommandApplier {
         this.queues = queues;
         this.features = features;
         topics.onReturn((topicId, renamed, entryTimeMillis) -> topicReturned(topicId, renamed));
-        this.producers = new ProducerRows(store, new ProducerSequences(WINDOW_MILLIS, ROWS_MAX));
+        this.producers = new ProducerRows(store, new ProducerSequences(WINDOW_MILLIS, ROWS_MAX), ENTRY_ROWS_MAX);
     }
 
     @Override
     public void reload(StateStore store) {
-        producers = new ProducerRows(store, producers.sequences().emptied());
+        producers = new ProducerRows(store, producers.sequences().emptied(), ENTRY_ROWS_MAX);
     }
 
     /** Any thread. */

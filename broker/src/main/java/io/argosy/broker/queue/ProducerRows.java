@@ -48,19 +48,21 @@ final class ProducerRows {
     }
 
     private final ProducerSequences sequences;
+    private final int entryRowsMax;
 
     /** For each entry row by log index, the number of its batches that are still the newest of their queue. */
     private final Map<Long, int[]> references = new HashMap<>();
 
-    /** Of the current run, in order. */
+    /** The writes of the current run, in order. */
     private final List<Write> writes = new ArrayList<>();
 
     /** The value of the current entry's row. */
     private ByteBuffer entryRow = ByteBuffer.allocate(1024);
 
     /** Loads the store into the empty sequences, in the order of the log, which is also the order of forgetting. */
-    ProducerRows(StateStore store, ProducerSequences sequences) {
+    ProducerRows(StateStore store, ProducerSequences sequences, int entryRowsMax) {
         this.sequences = sequences;
+        this.entryRowsMax = entryRowsMax;
         Deque<SingleRow> singles = singleRows(store);
         store.scan(Family.PRODUCERS, entryKey(0), entryKey(Long.MAX_VALUE), (key, value) -> {
             long logIndex = ByteBuffer.wrap(key).getLong(ENTRY_PREFIX_BYTES);
@@ -194,9 +196,13 @@ final class ProducerRows {
         sequences.setEntryRow(sequences.put(producer, topicId, queueId, sequence, idCounter, base, timeMillis), entry);
     }
 
-    /** Forgets the batches of an entry row together, because a restart would load all of them again. */
+    /**
+     * Forgets the oldest batches while they have expired or a limit is exceeded. The batches of an entry row are
+     * forgotten together, because a restart would load all of them again.
+     */
     void forgetOld(long nowMillis) {
-        for (int row = sequences.toForget(nowMillis); row >= 0; row = sequences.toForget(nowMillis)) {
+        while (references.size() > entryRowsMax || sequences.toForget(nowMillis) >= 0) {
+            int row = sequences.oldest();
             long entry = sequences.entryRow(row);
             forget(row);
             while (references.containsKey(entry)) {

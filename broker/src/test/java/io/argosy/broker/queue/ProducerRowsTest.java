@@ -12,7 +12,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ProducerRowsTest {
 
@@ -21,8 +21,8 @@ class ProducerRowsTest {
 
     private final StateStore store = new InMemoryStateStore();
 
-    private ProducerRows load() {
-        return new ProducerRows(store, new ProducerSequences(WINDOW_MILLIS, ROWS_MAX));
+    private ProducerRows load(int entryRowsMax) {
+        return new ProducerRows(store, new ProducerSequences(WINDOW_MILLIS, ROWS_MAX), entryRowsMax);
     }
 
     private void write(ProducerRows rows, long logIndex) {
@@ -47,10 +47,10 @@ class ProducerRowsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3})
-    void aRestartRemembersTheSameBatchesAndNoRowOutlivesTheWindow(long seed) {
+    @CsvSource({"1, 12", "2, 12", "3, 12", "4, 1", "5, 3"})
+    void aRestartRemembersTheSameBatchesAndNoRowOutlivesTheWindow(long seed, int entryRowsMax) {
         Random random = new Random(seed);
-        ProducerRows rows = load();
+        ProducerRows rows = load(entryRowsMax);
         long nowMillis = 0;
         for (long logIndex = 1; logIndex <= 500; logIndex++) {
             nowMillis += random.nextInt(20);
@@ -65,8 +65,13 @@ class ProducerRowsTest {
             }
             write(rows, logIndex);
 
-            ProducerRows restarted = load();
+            ProducerRows restarted = load(entryRowsMax);
             assertThat(remembered(restarted)).isEqualTo(remembered(rows)).hasSizeBetween(1, ROWS_MAX);
+            assertThat(Arrays.stream(rows.sequences().rowsOf(1))
+                            .mapToLong(rows.sequences()::entryRow)
+                            .filter(entry -> entry != ProducerSequences.NO_ENTRY_ROW)
+                            .distinct())
+                    .hasSizeLessThanOrEqualTo(entryRowsMax);
             rows = random.nextInt(10) == 0 ? restarted : rows;
         }
 
