@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * newest row of a queue stays <i>open</i> in memory and collects runs. It is written to the store when it is full,
  * when the queue receives an unbuffered run, or when the buffer is full.
  *
- * <p>A journal in the store makes open rows as durable as the rest of the state. It has one row per log entry, which is
- * deleted after all index rows that the entry opened are written. The buffer depends only on the log, so it is the same
- * on all replicas and after a restart.
+ * <p>A journal in the store makes open rows as durable as the rest of the state. It has one row per multi-queue entry,
+ * and one per open row that another entry closes. An entry's journal rows are deleted after all index rows that the
+ * entry opened are written. The buffer depends only on the log, so it is the same on all replicas and after a restart.
  *
  * <p>{@link Family#QUEUE_INDEX}, big endian: -1 (4), log index (8), topic id (4), queue id of the first record (4) to
  * records. A record is a queue id (4) and a type (1). {@link #OPEN} is followed by the base offset (8) and an encoded
@@ -48,6 +48,7 @@ final class IndexBuffer {
 
     private static final int RECORD_HEAD_BYTES = Integer.BYTES + 1 + Long.BYTES;
     private static final int KEY_BYTES = 20;
+    private static final int LOG_INDEX_AT = 4;
     private static final int TOPIC_ID_AT = 12;
 
     /** The open row of a queue. Runs are appended in place, so that they leave no garbage that outlives a collection. */
@@ -108,7 +109,11 @@ final class IndexBuffer {
     private record Opened(Queue queue, long baseOffset) {}
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record JournalRow(byte[] key, int sizeBytes, List<Opened> opened) {}
+    private record JournalRow(byte[] key, int sizeBytes, List<Opened> opened) {
+        long logIndex() {
+            return ByteBuffer.wrap(key).getLong(LOG_INDEX_AT);
+        }
+    }
 
     private final Limits limits;
     private final BiConsumer<byte[], byte @Nullable []> writes;
@@ -212,6 +217,14 @@ final class IndexBuffer {
         addToJournal(key, records.position());
         records.clear();
         while (journalBytes > limits.journalBytes || openRows > limits.openRows) {
+            evictOldestEntry();
+        }
+    }
+
+    /** Evicts all journal rows of an entry together, because a restart loads them in key order, not in write order. */
+    private void evictOldestEntry() {
+        long logIndex = journal.element().logIndex();
+        while (!journal.isEmpty() && journal.element().logIndex() == logIndex) {
             JournalRow oldest = journal.remove();
             for (Opened first : oldest.opened) {
                 if (first.queue.baseOffset == first.baseOffset) {

@@ -26,7 +26,9 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -49,6 +51,10 @@ class IndexBufferTest {
         }
 
         List<String> rows() {
+            return rowsOf(store);
+        }
+
+        static List<String> rowsOf(StateStore store) {
             List<String> rows = new ArrayList<>();
             HexFormat hex = HexFormat.of();
             store.scan(
@@ -175,6 +181,47 @@ class IndexBufferTest {
         }
 
         assertThat(replica.rows()).hasSizeLessThan(120);
+    }
+
+    @Test
+    void aRestartDoesNotChangeWhichJournalRowsOfOneEntryAreEvicted() {
+        for (int journalBytes = 150; journalBytes < 250; journalBytes += 10) {
+            IndexBuffer.Limits limits = new IndexBuffer.Limits(100, journalBytes, 12);
+            assertThat(journalsAfterClosingTwoQueues(limits, true))
+                    .isEqualTo(journalsAfterClosingTwoQueues(limits, false));
+        }
+    }
+
+    /** One entry closes queue 5 and then queue 2. Returns the stored rows after each of the entries that follow. */
+    private static List<List<String>> journalsAfterClosingTwoQueues(IndexBuffer.Limits limits, boolean restarts) {
+        StateStore store = new InMemoryStateStore();
+        BiConsumer<byte[], byte @Nullable []> writes = (key, value) -> {
+            try (StateStore.Batch batch = store.newBatch()) {
+                if (value == null) {
+                    batch.delete(Family.QUEUE_INDEX, key);
+                } else {
+                    batch.put(Family.QUEUE_INDEX, key, value);
+                }
+                store.write(batch, store.appliedIndex() + 1);
+            }
+        };
+        byte[] run = MessageRun.encodePart(1, 0, 1, 1, TagHashes.NONE);
+        IndexBuffer buffer = new IndexBuffer(store, topicId -> true, limits, writes);
+        buffer.append(1, 5, 0, run);
+        buffer.append(1, 2, 0, run);
+        buffer.endEntry(1, 1);
+        buffer.close(1, 5, 2);
+        buffer.close(1, 2, 2);
+        if (restarts) {
+            buffer = new IndexBuffer(store, topicId -> true, limits, writes);
+        }
+        List<List<String>> journals = new ArrayList<>();
+        for (int logIndex = 3; logIndex < 10; logIndex++) {
+            buffer.append(1, 10 + logIndex, 0, run);
+            buffer.endEntry(1, logIndex);
+            journals.add(Replica.rowsOf(store));
+        }
+        return journals;
     }
 
     @Test
