@@ -105,7 +105,7 @@ final class FetchingClusterTest {
             consumer.assignTopic("old");
             int count = 0;
             while (count < MESSAGES) {
-                for (ReceivedMessage message : consumer.poll(SOON)) {
+                for (ReceivedMessage message : pollSome(consumer)) {
                     assertThat(message.queueOffset()).isEqualTo(next.getOrDefault(message.queue(), 0L));
                     next.put(message.queue(), message.queueOffset() + 1);
                     String[] body = new String(message.body(), UTF_8).split(" ", 2);
@@ -138,7 +138,7 @@ final class FetchingClusterTest {
         try (PullConsumer consumer = client.pullConsumer("reader").build()) {
             consumer.assignTopic("spread");
             for (int read = 0; read < count; ) {
-                for (ReceivedMessage message : consumer.poll(SOON)) {
+                for (ReceivedMessage message : pollSome(consumer)) {
                     found.computeIfAbsent(message.queue().queueId(), queue -> new ArrayList<>())
                             .add(Integer.parseInt(new String(message.body(), UTF_8)));
                     read++;
@@ -186,7 +186,7 @@ final class FetchingClusterTest {
             // Offset 1 is inside a batch.
             client.queues("wide").forEach(queue -> consumer.assign(queue, 1));
             for (int read = 0; read < count - queues; ) {
-                for (ReceivedMessage message : consumer.poll(SOON)) {
+                for (ReceivedMessage message : pollSome(consumer)) {
                     int queueId = message.queue().queueId();
                     assertThat(message.queueOffset()).isEqualTo(next.merge(queueId, 1L, Long::sum));
                     assertThat(new String(message.body(), UTF_8))
@@ -195,6 +195,18 @@ final class FetchingClusterTest {
                 }
             }
         }
+        try (Stream stream = new Stream(cluster.awaitLeader())) {
+            assertThat(stream.ask(request("wide", queues / 2, 0, 1_000, 8_000)).getNextOffset())
+                    .as("only the queue's own batches count against the size limit")
+                    .isEqualTo(count / queues);
+        }
+    }
+
+    /** Fails if no message arrives, so that a lost message ends the test. */
+    private static List<ReceivedMessage> pollSome(PullConsumer consumer) {
+        List<ReceivedMessage> messages = consumer.poll(SOON);
+        assertThat(messages).as("messages within %s", SOON).isNotEmpty();
+        return messages;
     }
 
     @Test
@@ -229,7 +241,7 @@ final class FetchingClusterTest {
                 consumer.assign(new QueueRef("steps", receipts.get(0).queue().group(), queueId), 0);
             }
             while (numbers.size() < receipts.size()) {
-                for (ReceivedMessage message : consumer.poll(SOON)) {
+                for (ReceivedMessage message : pollSome(consumer)) {
                     int number = Integer.parseInt(new String(message.body(), UTF_8));
                     assertThat(message.messageGroup()).contains("order-" + number % GROUPS);
                     assertThat(message.messageId())

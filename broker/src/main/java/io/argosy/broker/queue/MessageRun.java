@@ -108,7 +108,7 @@ public final class MessageRun {
     }
 
     /** Whether its entry also holds batches for other queues. */
-    boolean sharesEntry() {
+    public boolean sharesEntry() {
         return value[0] == VERSION_MULTI;
     }
 

@@ -91,9 +91,13 @@ final class FetchAnswer {
             this.group = group;
         }
 
-        void add(MessageRun run, Entry stored) {
+        /** Adds the run, unless it would take the payload past the limit. The first run is always added. */
+        boolean add(MessageRun run, Entry stored, int bytesMax) {
             if (Command.kindOf(stored.payload()) == Command.Kind.PUBLISH_MULTI) {
                 PublishMulti.Part part = PublishMulti.partWith(stored.payload(), run.firstOrdinal());
+                if (!fits(part.batch().sizeBytes(), bytesMax)) {
+                    return false;
+                }
                 // A copy, because a view would keep the whole entry in memory while only the batch is counted.
                 ByteBuffer batch = ByteBuffer.allocate(part.batch().sizeBytes())
                         .put(part.batch().bytes())
@@ -102,7 +106,10 @@ final class FetchAnswer {
                         run,
                         Entry.of(stored.index(), stored.term(), stored.type(), batch),
                         run.firstOrdinal() - part.firstOrdinal());
-                return;
+                return true;
+            }
+            if (!fits(stored.payloadBytes(), bytesMax)) {
+                return false;
             }
             boolean skipped = !group.isEmpty()
                     && !Release.targetGroupOf(stored.payload()).orElse(group).equals(group);
@@ -112,6 +119,11 @@ final class FetchAnswer {
             // Single messages that were cut out, or made of a batch, begin with the run.
             boolean isCut = skipped || (entry != stored && Command.kindOf(entry.payload()) == Command.Kind.PUBLISH);
             append(run, entry, isCut ? 0 : run.firstOrdinal());
+            return true;
+        }
+
+        private boolean fits(int bytes, int bytesMax) {
+            return isEmpty() || payloadBytes + bytes <= bytesMax;
         }
 
         private void append(MessageRun run, Entry entry, int firstOrdinal) {

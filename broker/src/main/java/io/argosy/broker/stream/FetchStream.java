@@ -497,23 +497,22 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         }
         LogReader reader = fetching.leading().node().log();
         FetchAnswer.Builder answer = new FetchAnswer.Builder(caller.fullName(ask.getTopic()), group(ask));
+        DiskEntries disk = new DiskEntries(
+                runs, fetching.sharedEntries(), indexes -> reader.readBlocking(indexes, 0, indexes.length, fetching.room()));
         boolean fromDisk = false;
         while (answer.runs() < runs.size() && (answer.isEmpty() || answer.payloadBytes() < bytesMax)) {
             MessageRun run = runs.get(answer.runs());
             Optional<Entry> entry = reader.cached(run.logIndex());
-            if (entry.isPresent()) {
-                if (!answer.isEmpty() && answer.payloadBytes() + entry.get().payloadBytes() > bytesMax) {
-                    break;
-                }
-                answer.add(run, entry.get());
-            } else if (fromDisk || (!onDisk && !answer.isEmpty())) {
-                break; // The room is used; or what is at hand goes first.
-            } else if (!onDisk) {
-                return false;
-            } else {
+            if (entry.isEmpty() && onDisk) {
                 fromDisk = true;
-                addFromDisk(runs.subList(answer.runs(), runs.size()), bytesMax, answer);
+                entry = disk.entryOf(answer.runs());
             }
+            if (entry.isEmpty() || !answer.add(run, entry.get(), bytesMax)) {
+                break;
+            }
+        }
+        if (answer.isEmpty()) {
+            return false; // The first entry is not in memory, and this thread must not read the disk.
         }
         onDisk = fromDisk;
         runBytes = Math.max(1, (3 * runBytes + answer.payloadBytes() / answer.runs()) / 4);
@@ -528,27 +527,6 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
                 fetching.leading().timers().nanoTime()));
         position.read(ask.getOffset(), answer.nextOffset());
         return send(request, answer.build(ask.getCorrelation(), bounds), answer.payloadBytes());
-    }
-
-    private void addFromDisk(List<MessageRun> runs, int bytesMax, FetchAnswer.Builder answer) {
-        long[] indexes = new long[runs.size()];
-        int count = 0;
-        for (MessageRun run : runs) {
-            if (count == 0 || indexes[count - 1] != run.logIndex()) {
-                indexes[count++] = run.logIndex();
-            }
-        }
-        List<Entry> entries = fetching.leading().node().log().readBlocking(indexes, 0, count, fetching.room());
-        int at = 0;
-        for (MessageRun run : runs) {
-            if (entries.get(at).index() != run.logIndex() && ++at == entries.size()) {
-                return;
-            }
-            if (!answer.isEmpty() && answer.payloadBytes() + entries.get(at).payloadBytes() > bytesMax) {
-                return;
-            }
-            answer.add(run, entries.get(at));
-        }
     }
 
     private boolean park(Request request, int topicId, Bounds bounds) {

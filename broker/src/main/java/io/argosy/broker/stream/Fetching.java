@@ -49,6 +49,7 @@ public final class Fetching implements AutoCloseable {
     private final ExecutorService tailWorkers;
     private final ExecutorService diskWorkers;
     private final ThreadLocal<ByteBuffer> rooms;
+    private final SharedEntryCache sharedEntries = new SharedEntryCache();
     private final CatchUpPace pace;
 
     private final AtomicLong underWayBytes = new AtomicLong();
@@ -171,6 +172,10 @@ public final class Fetching implements AutoCloseable {
     /** Room to read entries into, of the calling thread. */
     ByteBuffer room() {
         return rooms.get();
+    }
+
+    SharedEntryCache sharedEntries() {
+        return sharedEntries;
     }
 
     void closed(FetchStream stream) {
