@@ -37,21 +37,25 @@ import java.util.stream.IntStream;
  */
 public final class PublishCompact {
 
-    /** Of a batch with message groups: pull consumers get all of it at once, as single messages. */
+    /** The size limit of a batch with message groups: pull consumers get all of it at once, as single messages. */
     private static final int EXPANDED_BYTES_MAX = 8 << 20;
 
-    /** Of a batch that waits: each of its messages gets a copy when it is released or kept. DNS has no longer names. */
+    /**
+     * The longest host name in a batch of half or delayed messages, each of which gets a copy of the name. DNS has no
+     * longer names.
+     */
     private static final int HOST_BYTES_MAX = 255;
 
     /** A request with fewer batches gains little from sharing entries. */
     private static final int MULTI_BATCHES_MIN = 16;
 
-    /** Of a batch in a multi-queue entry, also when it is decompressed. */
+    /** The maximum size of a batch in a multi-queue entry, compressed or decompressed. */
     private static final int PART_BYTES_MAX = 8 << 10;
 
     /**
-     * Of all batches in a multi-queue entry. The log indexes file positions at this distance, so a consumer reads about
-     * this much from disk for any entry. No body is empty, so the limit also keeps ordinals below 65,536.
+     * The maximum total size of the batches in a multi-queue entry. The log indexes file positions at this distance, so
+     * a consumer reads about this much from disk for any entry. No body is empty, so the limit also keeps ordinals
+     * below 65,536.
      */
     private static final int MULTI_BYTES_MAX = 32 << 10;
 

@@ -24,9 +24,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the messages of each queue lie in the log: one {@link IndexRow} per {@link MessageRun}, or per several
- * runs of multi-queue entries, which an {@link IndexBuffer} collects. A queue costs nothing until it is used; then three numbers, which are read from the store at their first use after a restart.
- * Written on the applier thread, read by all.
+ * Where the messages of each queue lie in the log: one {@link IndexRow} per {@link MessageRun}, or per several runs of
+ * multi-queue entries, which an {@link IndexBuffer} collects. A queue costs nothing until it is used; then three
+ * numbers, which are read from the store at their first use after a restart. Written on the applier thread, read by
+ * all.
  *
  * <p>A trim moves one point for all queues ({@link Family#META} under {@code trim}: log index (8), time (8)); the first
  * offset of a queue follows from it, and is searched when it is needed. Keys of trimmed messages are removed a few at a

@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the log from growing for ever. {@link #check} is called every few seconds, and whenever {@link
- * #isCheckDueAfter} says so, on a thread that may wait for the disk; the rest is for any thread. The leader proposes trims, so that all replicas hide the same messages (D11); each
- * replica drops files for itself.
+ * #isCheckDueAfter} says so, on a thread that may wait for the disk; the rest is for any thread. The leader proposes
+ * trims, so that all replicas hide the same messages (D11); each replica drops files for itself.
  *
  * <p>The log drops whole segments, and those of the replicas do not end at the same entries. So a trim by size takes
  * one more than it must.

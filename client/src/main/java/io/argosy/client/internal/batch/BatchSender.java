@@ -60,7 +60,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     /** A request may exceed {@link #SHARED_BYTES_MAX} if its batches are at most this large on average. */
     private static final int SMALL_BATCH_BYTES = 8 << 10;
 
-    /** Of such a request. Eight of them fill the default limit of bytes in flight. */
+    /** The maximum size of a request of small batches. Eight such requests fill the default in-flight limit. */
     private static final int SMALL_BATCHES_BYTES_MAX = 512 << 10;
 
     private static final long WATCH_MILLIS = 100;

@@ -10,7 +10,7 @@ final class BodyPool {
     private static final int KEPT_MAX = 16;
     private static final int FRESH_BYTES = 4 << 10;
 
-    /** Of arrays that never grew: a producer with many queues gets hundreds of them back with each response. */
+    /** The maximum number of pooled arrays that never grew. With many queues, each response returns hundreds. */
     private static final int SMALL_KEPT_MAX = 2048;
 
     private final int keptBytesMax;
