@@ -139,6 +139,7 @@ final class GoldenWriter {
             newer.store();
             level10.store();
             new GoldenLevel13Features(writer, cluster).store();
+            new GoldenLevel14Features(writer, cluster).store();
         }
         if (flush == Flush.FSYNC) {
             writer.takeBack(disk);

@@ -498,7 +498,9 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         LogReader reader = fetching.leading().node().log();
         FetchAnswer.Builder answer = new FetchAnswer.Builder(caller.fullName(ask.getTopic()), group(ask));
         DiskEntries disk = new DiskEntries(
-                runs, fetching.sharedEntries(), indexes -> reader.readBlocking(indexes, 0, indexes.length, fetching.room()));
+                runs,
+                fetching.sharedEntries(),
+                indexes -> reader.readBlocking(indexes, 0, indexes.length, fetching.room()));
         boolean fromDisk = false;
         while (answer.runs() < runs.size() && (answer.isEmpty() || answer.payloadBytes() < bytesMax)) {
             MessageRun run = runs.get(answer.runs());

@@ -81,7 +81,8 @@ class DiskEntriesTest {
             disk.entryOf(i).ifPresent(entries::add);
         }
         for (int i = 0; i < entries.size(); i++) {
-            assertThat(entries.get(i).payload()).isEqualTo(stored(runs.get(i).logIndex()).payload());
+            assertThat(entries.get(i).payload())
+                    .isEqualTo(stored(runs.get(i).logIndex()).payload());
         }
         return entries.size();
     }

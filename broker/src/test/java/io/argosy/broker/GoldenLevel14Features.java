@@ -1,0 +1,51 @@
+package io.argosy.broker;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.argosy.broker.command.CreateTopic;
+import io.argosy.broker.command.RecordConsumers;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+
+/** Stores an example of each feature of level 14, for {@link GoldenWriter}. */
+final class GoldenLevel14Features {
+
+    static final int QUEUES = 40;
+    static final int ROUNDS = 3;
+    static final RecordConsumers.Change CONSUMER_RECORD = new RecordConsumers.Change("purser", new UUID(14, 27), 7);
+
+    private final GoldenWriter writer;
+    private final LocalCluster cluster;
+
+    GoldenLevel14Features(GoldenWriter writer, LocalCluster cluster) {
+        this.writer = writer;
+        this.cluster = cluster;
+    }
+
+    /** Leaves multi-queue entries, open index rows in all queues but the last one, and a consumer record. */
+    void store() throws Exception {
+        writer.commit(new CreateTopic(GoldenWriter.now(), "sensors", QUEUES, GoldenWriter.FOR_EVER));
+        try (ArgosyClient client = cluster.client();
+                Producer producer =
+                        client.producer().linger(Duration.ofMinutes(1)).build()) {
+            for (int round = 0; round < ROUNDS; round++) {
+                for (int queueId = 0; queueId < QUEUES; queueId++) {
+                    producer.sendOneWay(reading(queueId, round));
+                }
+                producer.flush();
+            }
+            producer.sendOneWay(reading(QUEUES - 1, ROUNDS));
+        }
+        writer.commit(new RecordConsumers(GoldenWriter.now(), List.of(CONSUMER_RECORD)));
+    }
+
+    private static Message reading(int queueId, int round) {
+        return Message.builder("sensors", ("reading " + round + " of sensor " + queueId).getBytes(UTF_8))
+                .queueIndex(queueId)
+                .build();
+    }
+}
