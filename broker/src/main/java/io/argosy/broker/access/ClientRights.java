@@ -306,7 +306,8 @@ public final class ClientRights implements Access, ClassicKeys {
         }
         Caller caller = new Session(headers.clientId(), identify(headers), address);
         List<Right> wanted = new ArrayList<>();
-        if (!claim.group().isEmpty()) {
+        // A tool only names its group while it browses. To receive or commit in that group, it needs the permission.
+        if (!claim.group().isEmpty() && !ResourceNames.isToolGroup(claim.group())) {
             wanted.add(Right.to(Action.SUBSCRIBE, Resource.GROUP, claim.group()));
         }
         claim.reads().forEach(topic -> wanted.add(Right.to(Action.SUBSCRIBE, Resource.TOPIC, topic)));
