@@ -104,7 +104,7 @@ final class Retries {
                 sent.topic(),
                 message,
                 (int) attempts,
-                "its last attempt failed, number " + attempts);
+                lastAttemptFailed(attempts));
         return true;
     }
 
@@ -136,7 +136,7 @@ final class Retries {
                     part.getReconsumeTimes(),
                     level < 0
                             ? "its consumer did not want it again"
-                            : "its last attempt failed, number " + part.getReconsumeTimes());
+                            : lastAttemptFailed(part.getReconsumeTimes()));
             return;
         }
         long delayMillis = level > 0
@@ -262,5 +262,9 @@ final class Retries {
         Optional<Long> delayMillis(int attempts) {
             return delays.isEmpty() ? Optional.empty() : Optional.of(delays.get(Math.min(attempts, delays.size() - 1)));
         }
+    }
+
+    private static String lastAttemptFailed(long attempt) {
+        return "the last attempt (number " + attempt + ") failed";
     }
 }
