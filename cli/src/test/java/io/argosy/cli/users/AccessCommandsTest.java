@@ -148,8 +148,12 @@ final class AccessCommandsTest {
     @Test
     void browsingNeedsOnlyThePermissionForWhatIsRead() throws IOException {
         cluster.done("user", "create", "root", "--superuser");
-        String secret = cluster.done("user", "create", "shop", "-o", "json").json().get("secret").asText();
-        String secretFile = Files.writeString(folder.resolve("shop.secret"), secret).toString();
+        String secret = cluster.done("user", "create", "shop", "-o", "json")
+                .json()
+                .get("secret")
+                .asText();
+        String secretFile =
+                Files.writeString(folder.resolve("shop.secret"), secret).toString();
         cluster.done("acl", "grant", "shop", "subscribe", "topic:orders");
         cluster.done("acl", "grant", "shop", "subscribe", "group:billing");
         for (String topic : List.of("orders", "salaries")) {
@@ -158,13 +162,16 @@ final class AccessCommandsTest {
         }
         cluster.done("cluster", "access", "log");
         cluster.done("consume", "orders", "--until-end", "--user", "shop", "--user-secret-file", secretFile);
-        assertThat(cluster.done("acl", "missing", "-o", "json").json().get("items")).isEmpty();
+        assertThat(cluster.done("acl", "missing", "-o", "json").json().get("items"))
+                .isEmpty();
 
         cluster.done("cluster", "access", "on");
 
-        assertThat(cluster.done("consume", "orders", "--until-end", "--user", "shop", "--user-secret-file", secretFile).out())
+        assertThat(cluster.done("consume", "orders", "--until-end", "--user", "shop", "--user-secret-file", secretFile)
+                        .out())
                 .contains("one of orders");
-        assertThat(cluster.run("consume", "salaries", "--until-end", "--user", "shop", "--user-secret-file", secretFile).err())
+        assertThat(cluster.run("consume", "salaries", "--until-end", "--user", "shop", "--user-secret-file", secretFile)
+                        .err())
                 .contains("no permission on topic:salaries");
     }
 

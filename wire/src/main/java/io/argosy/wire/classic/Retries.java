@@ -134,9 +134,7 @@ final class Retries {
                     location.topic(),
                     StoredForm.withPart(message, part.build()),
                     part.getReconsumeTimes(),
-                    level < 0
-                            ? "its consumer did not want it again"
-                            : lastAttemptFailed(part.getReconsumeTimes()));
+                    level < 0 ? "its consumer did not want it again" : lastAttemptFailed(part.getReconsumeTimes()));
             return;
         }
         long delayMillis = level > 0
