@@ -3,6 +3,7 @@ package io.argosy.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.command.Command;
 import io.argosy.broker.command.RaiseLevel;
 import io.argosy.broker.feature.Feature;
 import io.argosy.broker.group.GroupViews.QueueView;
@@ -17,6 +18,7 @@ import io.argosy.client.SimpleConsumer;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.RaiseFeaturesRequest;
 import io.argosy.proto.v2.Message;
+import io.argosy.raft.EntryType;
 import io.argosy.raft.RaftConfig.Flush;
 import java.io.IOException;
 import java.io.InputStream;
@@ -59,7 +61,8 @@ final class GoldenFoldersTest {
         LEVEL_5("level-5/fsync", Flush.FSYNC),
         LEVEL_7("level-7/fsync", Flush.FSYNC),
         LEVEL_10("level-10/fsync", Flush.FSYNC),
-        LEVEL_13("level-13/fsync", Flush.FSYNC);
+        LEVEL_13("level-13/fsync", Flush.FSYNC),
+        LEVEL_14("level-14/fsync", Flush.FSYNC);
 
         private final String name;
         private final Flush flush;
@@ -167,6 +170,27 @@ final class GoldenFoldersTest {
                             .getUsersList())
                     .anyMatch(
                             user -> user.getTopics() == 5 && user.getGroups() == 6 && user.getRemotingAdminDisabled());
+        }
+    }
+
+    @Test
+    void level14KeepsMultiQueueEntriesOpenIndexRowsAndConsumerRecords() throws Exception {
+        unpack(Written.LEVEL_14);
+        try (StoppedReplica replica = open(1, Flush.FSYNC)) {
+            assertThat(replica.rows()).as("index journal").anyMatch(row -> row.startsWith("queue-index ffffffff"));
+            List<String> view = replica.view();
+            ReplicatedState state = replica.replicated();
+
+            assertThat(state.features().inForce()).isEqualTo(14);
+            assertThat(replica.entries())
+                    .filteredOn(entry -> entry.type() == EntryType.COMMAND)
+                    .extracting(entry -> Command.kindOf(entry.payload()))
+                    .contains(Command.Kind.PUBLISH_MULTI, Command.Kind.RECORD_CONSUMERS);
+            assertThat(view)
+                    .filteredOn(line -> line.startsWith("message sensors"))
+                    .hasSize(GoldenLevel14Features.QUEUES * GoldenLevel14Features.ROUNDS + 1);
+            assertThat(state.consumers().get(GoldenLevel14Features.CONSUMER_RECORD.digest()))
+                    .isEqualTo(GoldenLevel14Features.CONSUMER_RECORD.value());
         }
     }
 
