@@ -18,15 +18,18 @@ public final class ReadPositions {
     /** Added to the topic ID in a consumer record while the client may still commit an offset of a deleted topic. */
     private static final long REDIRECTED = 1L << 32;
 
+    /** The offset in the deleted topic is not replicated, so after a failover it can be any offset. */
+    private static final long UNKNOWN_OFFSET = Long.MAX_VALUE;
+
     /**
      * The client continues at an offset from {@code requested} to {@code next}, depending on whether the response
      * reached it.
      *
-     * @param deletedOffset where the client was in the deleted topic; 0 once it has read as far in this one, or has
-     *     committed a message of this one
+     * @param deletedOffset where the client was in the deleted topic; 0 once it has read as far in this one
+     * @param redirected whether the next leader must expect commits of the deleted topic from this client
      * @param term in which a remoting consumer read; it may have read on under another leader since
      */
-    private record Position(int topicId, long requested, long next, long deletedOffset, long term) {
+    private record Position(int topicId, long requested, long next, long deletedOffset, boolean redirected, long term) {
 
         boolean contains(long offset) {
             return requested <= offset && offset <= next;
@@ -100,18 +103,27 @@ public final class ReadPositions {
             long deletedOffset = last().map(known -> known.topicId == topicId ? known.deletedOffset : known.next)
                     .filter(offset -> offset > next)
                     .orElse(0L);
-            store(new Position(topicId, requested, next, deletedOffset, term));
+            boolean redirected = deletedOffset != 0
+                    && last().filter(known -> known.topicId != topicId || known.redirected)
+                            .isPresent();
+            store(new Position(topicId, requested, next, deletedOffset, redirected, term));
         }
 
-        /** Records an accepted commit. After a commit above 0, the client no longer has an offset of the deleted topic. */
+        /**
+         * Records an accepted commit. After a commit above 0, only a known offset of the deleted topic is still
+         * rejected: a consumer thread that finishes an old message late can commit that offset again.
+         */
         void committed(long offset) {
-            last().filter(last -> offset > 0 && last.topicId == topicId && last.deletedOffset != 0)
-                    .ifPresent(last -> store(new Position(topicId, last.requested, last.next, 0, term)));
+            last().filter(last -> offset > 0 && last.topicId == topicId && last.redirected)
+                    .ifPresent(last -> {
+                        long deletedOffset = last.deletedOffset == UNKNOWN_OFFSET ? 0 : last.deletedOffset;
+                        store(new Position(topicId, last.requested, last.next, deletedOffset, false, term));
+                    });
         }
 
         private void store(Position position) {
             positions.put(key, position);
-            long value = position.deletedOffset == 0 ? topicId : topicId + REDIRECTED;
+            long value = position.redirected ? topicId + REDIRECTED : topicId;
             records.ifPresent(consumers -> consumers.put(key.user(), key.digest(), value));
         }
 
@@ -134,9 +146,10 @@ public final class ReadPositions {
         /** A record has no offsets, so any offset may be the client's position in the deleted topic. */
         private Position ofRecord(long recorded) {
             int recordedId = (int) recorded;
+            boolean redirected = recorded >= REDIRECTED;
             return recordedId == topicId
-                    ? new Position(topicId, 0, 0, recorded >= REDIRECTED ? Long.MAX_VALUE : 0, term)
-                    : new Position(recordedId, 0, Long.MAX_VALUE, 0, term);
+                    ? new Position(topicId, 0, 0, redirected ? UNKNOWN_OFFSET : 0, redirected, term)
+                    : new Position(recordedId, 0, UNKNOWN_OFFSET, 0, false, term);
         }
     }
 }
