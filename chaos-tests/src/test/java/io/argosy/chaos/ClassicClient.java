@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -42,7 +42,7 @@ final class ClassicClient implements AutoCloseable {
     private final String what;
     private final Process process;
     private final Writer commands;
-    private final LinkedBlockingQueue<List<String>> said = new LinkedBlockingQueue<>();
+    private final LinkedBlockingDeque<List<String>> said = new LinkedBlockingDeque<>();
     private final Queue<Line> all = new ConcurrentLinkedQueue<>();
 
     /** What it said, and when this process heard that. */
@@ -226,7 +226,11 @@ final class ClassicClient implements AutoCloseable {
     }
 
     List<String> await(Predicate<List<String>> wanted, String name) {
-        List<List<String>> others = new ArrayList<>();
+        return await(wanted, name, new ArrayList<>());
+    }
+
+    /** @param others receives the lines that precede the wanted line */
+    private List<String> await(Predicate<List<String>> wanted, String name, List<List<String>> others) {
         long endNanos = System.nanoTime() + PATIENCE.toNanos();
         try {
             while (true) {
@@ -254,11 +258,18 @@ final class ClassicClient implements AutoCloseable {
                 .toList();
     }
 
-    /** Tells it something, and returns the answer. */
+    /**
+     * Sends a command and returns its response. All other lines remain for {@link #await}, because a consumer can print
+     * a message before the producer prints the response to the send.
+     */
     List<String> ask(String answer, String... words) {
         tell(words);
+        List<List<String>> others = new ArrayList<>();
         List<String> line =
-                await(said -> said.get(0).equals(answer) || said.get(0).equals("failed"), answer);
+                await(said -> said.get(0).equals(answer) || said.get(0).equals("failed"), answer, others);
+        for (int i = others.size() - 1; i >= 0; i--) {
+            said.addFirst(others.get(i));
+        }
         if (!line.get(0).equals(answer)) {
             throw new AssertionError(what + ": " + line);
         }
