@@ -1,17 +1,17 @@
 package io.argosy.broker;
 
-import io.argosy.broker.admin.AdminListener;
-import io.argosy.broker.due.AskedTransactions;
-import io.argosy.broker.feature.Feature;
-import io.argosy.broker.leading.Leading;
+import io.argosy.broker.leader.Leading;
+import io.argosy.broker.leader.timer.AskedTransactions;
 import io.argosy.broker.metrics.BrokerMetrics;
 import io.argosy.broker.metrics.GroupMetrics;
-import io.argosy.broker.queue.StoredTotals;
-import io.argosy.broker.registration.OtherGroups;
-import io.argosy.broker.registration.Registrar;
-import io.argosy.broker.replicated.ReplicatedState;
-import io.argosy.broker.topic.TopicTable;
-import io.argosy.broker.topic.TopicView;
+import io.argosy.broker.protocol.admin.AdminListener;
+import io.argosy.broker.protocol.registration.OtherGroups;
+import io.argosy.broker.protocol.registration.Registrar;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.queue.StoredTotals;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.node.FailureHook;

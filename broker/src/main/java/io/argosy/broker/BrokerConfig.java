@@ -1,6 +1,6 @@
 package io.argosy.broker;
 
-import io.argosy.broker.topic.TopicDefaults;
+import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.config.HostPort;

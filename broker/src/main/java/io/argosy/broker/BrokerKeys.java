@@ -1,8 +1,8 @@
 package io.argosy.broker;
 
-import io.argosy.broker.topic.TopicDefaults;
-import io.argosy.broker.topic.TopicLimits;
-import io.argosy.broker.topic.Topics;
+import io.argosy.broker.state.topic.TopicDefaults;
+import io.argosy.broker.state.topic.TopicLimits;
+import io.argosy.broker.state.topic.Topics;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftConfig.Flush;
 import io.argosy.server.config.Config;

@@ -1,6 +1,6 @@
 package io.argosy.broker;
 
-import io.argosy.broker.rpc.CatchUp;
+import io.argosy.broker.protocol.rocketmq.CatchUp;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
 package io.argosy.broker;
 
-import io.argosy.broker.admin.StopReports;
-import io.argosy.broker.retention.LogLimit;
-import io.argosy.broker.retention.LogRoom;
-import io.argosy.broker.state.RocksStateStore;
-import io.argosy.broker.state.StateDamage;
-import io.argosy.broker.state.StateStoreException;
+import io.argosy.broker.leader.retention.LogLimit;
+import io.argosy.broker.leader.retention.LogRoom;
+import io.argosy.broker.protocol.admin.StopReports;
+import io.argosy.broker.state.store.RocksStateStore;
+import io.argosy.broker.state.store.StateDamage;
+import io.argosy.broker.state.store.StateStoreException;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.StateMachine;

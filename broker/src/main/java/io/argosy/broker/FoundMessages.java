@@ -1,24 +1,24 @@
 package io.argosy.broker;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.argosy.broker.filter.Filter;
-import io.argosy.broker.leader.Refusal;
-import io.argosy.broker.message.DeliveryEncoder;
-import io.argosy.broker.message.DeliveryFacts;
-import io.argosy.broker.query.Found;
-import io.argosy.broker.queue.QueueIndex;
-import io.argosy.broker.queue.QueueReader;
-import io.argosy.broker.queue.StoredMessage;
-import io.argosy.broker.quota.Direction;
-import io.argosy.broker.quota.UserQuota;
-import io.argosy.broker.quota.UserQuotas;
-import io.argosy.broker.topic.TopicView;
-import io.argosy.broker.topic.Topics;
+import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.leader.quota.Direction;
+import io.argosy.broker.leader.quota.UserQuota;
+import io.argosy.broker.leader.quota.UserQuotas;
+import io.argosy.broker.log.search.Found;
+import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.broker.state.message.DeliveryFacts;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.topic.Topics;
 import io.argosy.proto.v2.Message;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.remoting.MessageFinder;
 import io.argosy.wire.access.Identity;
-import io.argosy.wire.classic.MessageFinder;
 import io.argosy.wire.grpc.OwnThreads;
-import io.argosy.wire.listener.ByteBudget;
 import io.argosy.wire.name.Addresses;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -122,7 +122,7 @@ final class FoundMessages implements MessageFinder, AutoCloseable {
                     List<Message> messages = new ArrayList<>();
                     for (Found each : searching
                             .join()
-                            .find(new io.argosy.broker.query.Query(
+                            .find(new io.argosy.broker.log.search.Query(
                                     query.id(),
                                     Set.of(topic.topicId()),
                                     query.key(),

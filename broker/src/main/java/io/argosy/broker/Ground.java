@@ -1,15 +1,15 @@
 package io.argosy.broker;
 
-import io.argosy.broker.state.StoreClosedException;
+import io.argosy.broker.state.store.StoreClosedException;
 import io.argosy.raft.GroupClock;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.node.FailureHook;
+import io.argosy.server.listener.ServerTls;
 import io.argosy.server.process.StartException;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerCredentials;
 import io.argosy.wire.auth.PeerProver;
-import io.argosy.wire.listener.ServerTls;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;

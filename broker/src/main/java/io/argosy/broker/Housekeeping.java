@@ -1,7 +1,7 @@
 package io.argosy.broker;
 
-import io.argosy.broker.retention.Retention;
-import io.argosy.broker.state.BrokerStateMachine;
+import io.argosy.broker.leader.retention.Retention;
+import io.argosy.broker.state.store.BrokerStateMachine;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;

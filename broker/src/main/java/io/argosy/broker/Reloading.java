@@ -1,7 +1,7 @@
 package io.argosy.broker;
 
-import io.argosy.broker.retention.LogLimit;
-import io.argosy.broker.retention.RetentionConfig;
+import io.argosy.broker.leader.retention.LogLimit;
+import io.argosy.broker.leader.retention.RetentionConfig;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.ReloadResponse;

@@ -1,6 +1,6 @@
 package io.argosy.broker;
 
-import io.argosy.broker.admin.AdminParts;
+import io.argosy.broker.protocol.admin.AdminParts;
 import io.argosy.proto.v1.ReplicaAddress;
 import io.argosy.raft.Member;
 import io.argosy.raft.RaftStatus;

@@ -1,14 +1,14 @@
 package io.argosy.broker;
 
-import io.argosy.broker.admin.AdminParts;
-import io.argosy.broker.leading.Leading;
-import io.argosy.broker.query.Explaining;
-import io.argosy.broker.query.Life;
-import io.argosy.broker.query.LogIndexer;
-import io.argosy.broker.query.MessageSearch;
-import io.argosy.broker.query.Query;
-import io.argosy.broker.queue.QueueReader;
-import io.argosy.broker.replicated.ReplicatedState;
+import io.argosy.broker.leader.Leading;
+import io.argosy.broker.log.search.Explaining;
+import io.argosy.broker.log.search.Life;
+import io.argosy.broker.log.search.LogIndexer;
+import io.argosy.broker.log.search.MessageSearch;
+import io.argosy.broker.log.search.Query;
+import io.argosy.broker.protocol.admin.AdminParts;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.RaftNode.NotCommittedException;
 import io.argosy.raft.RaftStatus;

@@ -1,9 +1,9 @@
 package io.argosy.broker;
 
-import io.argosy.broker.due.Timer;
-import io.argosy.broker.leading.Loops;
-import io.argosy.broker.leases.ConsumeThread;
-import io.argosy.broker.leases.EventLoop;
+import io.argosy.broker.leader.Loops;
+import io.argosy.broker.leader.leases.ConsumeThread;
+import io.argosy.broker.leader.leases.EventLoop;
+import io.argosy.broker.leader.timer.Timer;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;

@@ -1,11 +1,11 @@
 package io.argosy.broker;
 
-import static io.argosy.wire.classic.RemotingSocket.HEARTBEAT;
-import static io.argosy.wire.classic.RemotingSocket.PULL;
-import static io.argosy.wire.classic.RemotingSocket.REPLY;
-import static io.argosy.wire.classic.RemotingSocket.SEND;
-import static io.argosy.wire.classic.RemotingSocket.properties;
-import static io.argosy.wire.classic.RemotingSocket.sendFields;
+import static io.argosy.server.remoting.RemotingSocket.HEARTBEAT;
+import static io.argosy.server.remoting.RemotingSocket.PULL;
+import static io.argosy.server.remoting.RemotingSocket.REPLY;
+import static io.argosy.server.remoting.RemotingSocket.SEND;
+import static io.argosy.server.remoting.RemotingSocket.properties;
+import static io.argosy.server.remoting.RemotingSocket.sendFields;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -13,8 +13,8 @@ import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.User;
+import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.wire.auth.ClusterSecret;
-import io.argosy.wire.classic.RemotingSocket;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -3,10 +3,10 @@ package io.argosy.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.MessageLite;
-import io.argosy.broker.command.CreateTopic;
-import io.argosy.broker.leader.Access;
-import io.argosy.broker.leader.CallContext;
-import io.argosy.broker.leading.Leading;
+import io.argosy.broker.leader.Leading;
+import io.argosy.broker.leader.core.Access;
+import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
 import io.argosy.server.process.Lifecycle;

@@ -3,12 +3,12 @@ package io.argosy.broker;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.command.Command;
-import io.argosy.broker.command.ConfigureGroup;
-import io.argosy.broker.command.GroupSettings;
-import io.argosy.broker.command.RecordConsumers;
-import io.argosy.broker.leader.Access;
-import io.argosy.broker.leader.CallContext;
+import io.argosy.broker.leader.core.Access;
+import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConfigureGroup;
+import io.argosy.broker.state.command.GroupSettings;
+import io.argosy.broker.state.command.RecordConsumers;
 import io.argosy.proto.v1.ConsumerMode;
 import io.argosy.proto.v1.WatchMembersRequest;
 import io.argosy.proto.v2.Resource;

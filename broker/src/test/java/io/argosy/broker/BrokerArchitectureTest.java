@@ -29,36 +29,9 @@ class BrokerArchitectureTest {
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
             .importPackages("io.argosy.broker");
 
-    private static final String[] REPLICATED = floor(
-            "state",
-            "command",
-            "message",
-            "feature",
-            "settings",
-            "audit",
-            "topic",
-            "group",
-            "queue",
-            "waiting",
-            "release",
-            "filter",
-            "replicated");
-    private static final String[] LEADING = floor(
-            "leader",
-            "access",
-            "publish",
-            "leases",
-            "letters",
-            "consume",
-            "retention",
-            "session",
-            "upgrade",
-            "due",
-            "share",
-            "classic",
-            "quota",
-            "leading");
-    private static final String[] DOORS = floor("rpc", "stream", "admin", "registration", "metrics", "query");
+    private static final String[] REPLICATED = floor("state");
+    private static final String[] LEADING = floor("leader");
+    private static final String[] DOORS = floor("protocol", "metrics", "log.search");
 
     @Test
     void theReplicatedFloorKnowsNoOther() {
@@ -144,7 +117,7 @@ class BrokerArchitectureTest {
                 .that()
                 .resideInAnyPackage(REPLICATED)
                 .and()
-                .resideOutsideOfPackage("io.argosy.broker.state..")
+                .resideOutsideOfPackage("io.argosy.broker.state.store..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("java.nio.file..", "java.nio.channels..")

@@ -3,8 +3,8 @@ package io.argosy.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.broker.topic.TopicDefaults;
-import io.argosy.broker.topic.TopicLimits;
+import io.argosy.broker.state.topic.TopicDefaults;
+import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.config.ConfigReference;

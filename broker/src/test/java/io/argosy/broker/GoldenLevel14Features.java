@@ -2,8 +2,8 @@ package io.argosy.broker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.argosy.broker.command.CreateTopic;
-import io.argosy.broker.command.RecordConsumers;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.RecordConsumers;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;

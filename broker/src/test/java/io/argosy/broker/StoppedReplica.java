@@ -1,16 +1,16 @@
 package io.argosy.broker;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.argosy.broker.audit.ChangeLog;
-import io.argosy.broker.command.Command;
-import io.argosy.broker.queue.MessageRun;
-import io.argosy.broker.queue.QueueReader;
-import io.argosy.broker.queue.StoredMessage;
-import io.argosy.broker.replicated.ReplicatedState;
-import io.argosy.broker.state.RocksStateStore;
-import io.argosy.broker.state.StateStore;
-import io.argosy.broker.state.StateStore.Family;
-import io.argosy.broker.topic.TopicView;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.audit.ChangeLog;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.queue.MessageRun;
+import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.store.RocksStateStore;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ChangeNote;
 import io.argosy.proto.v1.ChangeOutcome;
 import io.argosy.proto.v1.ClusterSettings;

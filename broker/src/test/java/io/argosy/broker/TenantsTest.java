@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.broker.command.Command;
-import io.argosy.broker.command.HoldCompact;
-import io.argosy.broker.due.OrphanChecks;
+import io.argosy.broker.leader.timer.OrphanChecks;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.HoldCompact;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.PullConsumer;

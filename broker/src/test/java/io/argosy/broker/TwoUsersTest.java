@@ -9,7 +9,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.TextFormat;
-import io.argosy.broker.due.OrphanChecks;
+import io.argosy.broker.leader.timer.OrphanChecks;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.BulkGrpc;

@@ -1,8 +1,8 @@
 package io.argosy.chaos;
 
-import static io.argosy.wire.classic.RemotingSocket.HEARTBEAT;
-import static io.argosy.wire.classic.RemotingSocket.SEND;
-import static io.argosy.wire.classic.RemotingSocket.sendFields;
+import static io.argosy.server.remoting.RemotingSocket.HEARTBEAT;
+import static io.argosy.server.remoting.RemotingSocket.SEND;
+import static io.argosy.server.remoting.RemotingSocket.sendFields;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -16,9 +16,9 @@ import io.argosy.proto.v1.BulkGrpc;
 import io.argosy.proto.v1.FetchRequest;
 import io.argosy.proto.v1.FetchResponse;
 import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.server.remoting.RemotingSocket;
+import io.argosy.server.remoting.RemotingSocket.Received;
 import io.argosy.wire.StalledStreams;
-import io.argosy.wire.classic.RemotingSocket;
-import io.argosy.wire.classic.RemotingSocket.Received;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;

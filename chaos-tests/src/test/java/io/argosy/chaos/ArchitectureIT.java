@@ -18,7 +18,7 @@ class ArchitectureIT {
     /** What each module may know of ours, besides itself. */
     private static final Map<String, List<String>> ALLOWED = Map.of(
             "proto", List.of(),
-            "server", List.of(),
+            "server", List.of("proto", "wire"),
             "wire", List.of("proto"),
             "raft", List.of("proto", "wire"),
             "client", List.of("proto", "wire"),

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.ClusterReadiness;
 import io.argosy.broker.ClusterReadiness.ReplicaState;
-import io.argosy.broker.feature.Feature;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.connection.CalledCommand;
 import io.argosy.embedded.PortClaim;

@@ -1,7 +1,7 @@
 package io.argosy.cli;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.argosy.broker.access.SettingsTables;
+import io.argosy.broker.leader.access.SettingsTables;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;

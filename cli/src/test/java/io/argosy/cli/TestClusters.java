@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.Broker;
 import io.argosy.broker.ClusterReadiness;
-import io.argosy.broker.feature.Feature;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.client.ArgosyClient;
 import io.argosy.embedded.DevCluster;
 import io.argosy.embedded.DevPorts;

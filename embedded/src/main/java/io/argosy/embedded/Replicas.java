@@ -3,7 +3,7 @@ package io.argosy.embedded;
 import io.argosy.broker.Broker;
 import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ClusterReadiness;
-import io.argosy.broker.feature.Feature;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.node.FailureHook;
 import io.argosy.server.config.HostPort;

@@ -3,8 +3,8 @@ package io.argosy.embedded;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.argosy.broker.BrokerConfig;
-import io.argosy.broker.access.SettingsTables;
-import io.argosy.broker.command.SettingsVersion;
+import io.argosy.broker.leader.access.SettingsTables;
+import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;

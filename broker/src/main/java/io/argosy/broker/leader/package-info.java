@@ -1,7 +1,4 @@
-/**
- * What all calls of clients need: the group's leader, a call that only the leader serves and where its answer goes, the
- * caller and its rights, the way to a topic, and the way into the log. Knows nothing of the network.
- */
+/** The leading floor as one object, put together from its folders, and the calls of clients that it answers. */
 @NullMarked
 package io.argosy.broker.leader;
 

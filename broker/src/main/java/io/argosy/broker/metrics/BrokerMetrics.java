@@ -1,10 +1,10 @@
 package io.argosy.broker.metrics;
 
-import io.argosy.broker.leader.ClientCall;
-import io.argosy.broker.leader.WorkingMemory;
-import io.argosy.broker.quota.QuotaMeter;
-import io.argosy.broker.stream.ProduceMeter;
-import io.argosy.broker.waiting.WaitingMessages;
+import io.argosy.broker.leader.core.ClientCall;
+import io.argosy.broker.leader.core.WorkingMemory;
+import io.argosy.broker.leader.quota.QuotaMeter;
+import io.argosy.broker.protocol.stream.ProduceMeter;
+import io.argosy.broker.state.pending.WaitingMessages;
 import io.argosy.proto.v1.GaugeValue;
 import io.argosy.proto.v2.Code;
 import io.argosy.raft.GroupClock;

@@ -1,10 +1,10 @@
 package io.argosy.broker.metrics;
 
-import io.argosy.broker.group.GroupViews;
-import io.argosy.broker.group.GroupViews.GroupView;
-import io.argosy.broker.group.GroupViews.QueueView;
-import io.argosy.broker.group.TopicProgress;
-import io.argosy.broker.retention.DeletedUnread.Loss;
+import io.argosy.broker.leader.retention.DeletedUnread.Loss;
+import io.argosy.broker.state.group.GroupViews;
+import io.argosy.broker.state.group.GroupViews.GroupView;
+import io.argosy.broker.state.group.GroupViews.QueueView;
+import io.argosy.broker.state.group.TopicProgress;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;

@@ -1,7 +1,7 @@
 package io.argosy.broker.metrics;
 
-import io.argosy.broker.due.OrphanChecks;
-import io.argosy.broker.waiting.WaitingMessages;
+import io.argosy.broker.leader.timer.OrphanChecks;
+import io.argosy.broker.state.pending.WaitingMessages;
 import java.time.InstantSource;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;

@@ -3,8 +3,8 @@ package io.argosy.broker.docs;
 import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.feature.Feature;
 import io.argosy.broker.metrics.AlertRules;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.server.config.ConfigReference;
 import io.argosy.server.ops.MetricList;
 import java.io.IOException;

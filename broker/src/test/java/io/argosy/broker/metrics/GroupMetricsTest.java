@@ -2,12 +2,12 @@ package io.argosy.broker.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.command.GroupSettings;
-import io.argosy.broker.command.GroupSettings.Pause;
-import io.argosy.broker.command.KeptFilter;
-import io.argosy.broker.group.GroupViews;
-import io.argosy.broker.retention.DeletedUnread.Loss;
-import io.argosy.broker.topic.TopicView;
+import io.argosy.broker.leader.retention.DeletedUnread.Loss;
+import io.argosy.broker.state.command.GroupSettings;
+import io.argosy.broker.state.command.GroupSettings.Pause;
+import io.argosy.broker.state.command.KeptFilter;
+import io.argosy.broker.state.group.GroupViews;
+import io.argosy.broker.state.topic.TopicView;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.time.Instant;

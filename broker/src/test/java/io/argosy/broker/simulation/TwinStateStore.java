@@ -1,8 +1,8 @@
 package io.argosy.broker.simulation;
 
-import io.argosy.broker.state.InMemoryStateStore;
-import io.argosy.broker.state.RocksStateStore;
-import io.argosy.broker.state.StateStore;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.store.RocksStateStore;
+import io.argosy.broker.state.store.StateStore;
 import io.argosy.raft.sim.Violation;
 import io.argosy.raft.storage.Disk;
 import java.io.IOException;

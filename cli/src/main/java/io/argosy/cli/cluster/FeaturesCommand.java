@@ -1,7 +1,7 @@
 package io.argosy.cli.cluster;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.broker.feature.Feature;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.cli.basics.CommandFailure;
 import io.argosy.cli.basics.ExitCodes;
 import io.argosy.cli.connection.AdminClient;

@@ -2,8 +2,8 @@ package io.argosy.cli.cluster;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.broker.state.RocksStateStore;
-import io.argosy.broker.state.StateStoreException;
+import io.argosy.broker.state.store.RocksStateStore;
+import io.argosy.broker.state.store.StateStoreException;
 import io.argosy.cli.basics.CommandFailure;
 import io.argosy.cli.output.Output;
 import io.argosy.cli.output.OutputOptions;

@@ -1,7 +1,7 @@
 package io.argosy.cli.cluster;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.registration.NameServerState;
+import io.argosy.broker.protocol.registration.NameServerState;
 import io.argosy.proto.v1.NameServerInfo;
 import java.util.ArrayList;
 import java.util.HashSet;

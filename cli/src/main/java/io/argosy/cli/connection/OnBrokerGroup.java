@@ -1,7 +1,7 @@
 package io.argosy.cli.connection;
 
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.wire.onward.HandleOrigin;
+import io.argosy.server.forwarding.HandleOrigin;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Mixin;

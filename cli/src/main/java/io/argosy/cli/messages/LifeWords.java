@@ -1,6 +1,6 @@
 package io.argosy.cli.messages;
 
-import io.argosy.broker.due.OrphanChecks;
+import io.argosy.broker.leader.timer.OrphanChecks;
 import io.argosy.cli.output.Fields;
 import io.argosy.proto.v1.LifeEvent;
 import io.argosy.proto.v1.MessageFate;

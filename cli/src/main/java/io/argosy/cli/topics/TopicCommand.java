@@ -1,7 +1,7 @@
 package io.argosy.cli.topics;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.broker.topic.TopicLimits;
+import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.cli.basics.CommandFailure;
 import io.argosy.cli.basics.CommandGroup;
 import io.argosy.cli.basics.DurationConverter;

@@ -2,7 +2,7 @@ package io.argosy.cli.users;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.argosy.broker.feature.Feature;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.cli.basics.CommandFailure;
 import io.argosy.cli.basics.ExitCodes;
 import io.argosy.cli.connection.AdminClient;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.broker.command.Command;
-import io.argosy.broker.command.CreateTopic;
-import io.argosy.broker.command.PublishMulti;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.PublishMulti;
 import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.basics.ExitCodes;
 import io.argosy.raft.Entry;

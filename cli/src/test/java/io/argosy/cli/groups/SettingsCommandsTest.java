@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.argosy.broker.feature.Feature;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.cli.TroubledCluster;

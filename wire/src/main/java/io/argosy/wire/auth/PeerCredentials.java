@@ -1,6 +1,6 @@
 package io.argosy.wire.auth;
 
-import io.argosy.wire.listener.ClientLimits;
+import io.argosy.wire.grpc.GaugeRegistry;
 import io.argosy.wire.tls.PeerFiles;
 import io.argosy.wire.tls.PeerTls;
 import io.argosy.wire.tls.TlsUse;
@@ -31,8 +31,8 @@ public final class PeerCredentials {
         return with(secret, PeerTls.of(secret.derive(PURPOSE), random));
     }
 
-    /** For metrics. */
-    public void describeTo(ClientLimits.Gauges gauges) {
+    /** Registers the gauge of accepted cluster secrets. */
+    public void describeTo(GaugeRegistry gauges) {
         gauges.add("argosy.cluster.secrets", "Cluster secrets that this server takes", secret::count);
     }
 
@@ -61,7 +61,7 @@ public final class PeerCredentials {
         return new PeerCredentials(secret, tls);
     }
 
-    void onRefusal(BiConsumer<String, String> listener) {
+    public void onRefusal(BiConsumer<String, String> listener) {
         refusals = listener;
     }
 

@@ -3,11 +3,11 @@ package io.argosy.broker.simulation.leading;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.leader.LeaderCall;
-import io.argosy.broker.leader.Proposals.Outcome;
-import io.argosy.broker.leader.ResponseSink;
-import io.argosy.broker.leading.Leading;
-import io.argosy.broker.publish.PublishCompact;
+import io.argosy.broker.leader.Leading;
+import io.argosy.broker.leader.core.LeaderCall;
+import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.leader.publish.PublishCompact;
 import io.argosy.broker.simulation.judge.Sent;
 import io.argosy.proto.v1.ProduceOutcome;
 import io.argosy.proto.v1.ProduceRequest;

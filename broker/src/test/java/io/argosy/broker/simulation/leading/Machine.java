@@ -1,6 +1,6 @@
 package io.argosy.broker.simulation.leading;
 
-import io.argosy.broker.state.InMemoryStateStore;
+import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.raft.ReplicaId;
 import java.time.Instant;
 import java.time.InstantSource;

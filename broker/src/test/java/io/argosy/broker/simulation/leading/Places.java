@@ -1,10 +1,10 @@
 package io.argosy.broker.simulation.leading;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.argosy.broker.queue.QueueReader;
-import io.argosy.broker.queue.StoredMessage;
-import io.argosy.broker.topic.TopicTable;
-import io.argosy.broker.topic.TopicView;
+import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v2.Message;
 import io.argosy.wire.name.ResourceNames;
 import java.util.Map;

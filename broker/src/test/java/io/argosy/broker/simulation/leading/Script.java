@@ -1,7 +1,7 @@
 package io.argosy.broker.simulation.leading;
 
-import io.argosy.broker.feature.Feature;
 import io.argosy.broker.simulation.judge.Sent;
+import io.argosy.broker.state.feature.Feature;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

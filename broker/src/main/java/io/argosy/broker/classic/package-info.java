@@ -1,8 +1,0 @@
-/**
- * What the leader knows of classic consumers: who is in which group, and who has which queue alone. In memory, as long
- * as it leads.
- */
-@NullMarked
-package io.argosy.broker.classic;
-
-import org.jspecify.annotations.NullMarked;

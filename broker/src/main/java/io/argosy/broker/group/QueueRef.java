@@ -1,4 +1,0 @@
-package io.argosy.broker.group;
-
-/** One queue as one group sees it: what progress belongs to. */
-public record QueueRef(String group, int topicId, int queueId) {}

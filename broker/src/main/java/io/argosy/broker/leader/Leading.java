@@ -1,0 +1,385 @@
+package io.argosy.broker.leader;
+
+import io.argosy.broker.leader.consume.ConsumerRecorder;
+import io.argosy.broker.leader.consume.Consuming;
+import io.argosy.broker.leader.consume.Consuming.Move;
+import io.argosy.broker.leader.consume.GroupExpiry;
+import io.argosy.broker.leader.core.Access;
+import io.argosy.broker.leader.core.ClientCall;
+import io.argosy.broker.leader.core.GroupLeadership;
+import io.argosy.broker.leader.core.Proposals;
+import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.leader.core.Timers;
+import io.argosy.broker.leader.core.TopicUse;
+import io.argosy.broker.leader.core.WorkingMemory;
+import io.argosy.broker.leader.leases.ConsumeConfig;
+import io.argosy.broker.leader.publish.OtherPlaces;
+import io.argosy.broker.leader.publish.PublishCompact;
+import io.argosy.broker.leader.publish.TopicDoor;
+import io.argosy.broker.leader.remoting.Members;
+import io.argosy.broker.leader.remoting.RemotingGroups;
+import io.argosy.broker.leader.retention.DeletedUnread;
+import io.argosy.broker.leader.retention.DeletionsDue;
+import io.argosy.broker.leader.retention.Keeping;
+import io.argosy.broker.leader.retention.Retention;
+import io.argosy.broker.leader.retention.RetentionConfig;
+import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.leader.session.ProducerQuestions;
+import io.argosy.broker.leader.timer.AskedTransactions;
+import io.argosy.broker.leader.timer.Delays;
+import io.argosy.broker.leader.timer.DueMessages;
+import io.argosy.broker.leader.timer.OrphanChecks;
+import io.argosy.broker.leader.timer.TransactionEnds;
+import io.argosy.broker.leader.upgrade.EarlierUse;
+import io.argosy.broker.leader.upgrade.LevelHold;
+import io.argosy.broker.leader.upgrade.LevelRise;
+import io.argosy.broker.leader.upgrade.Upgrade;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.group.QueueRef;
+import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.broker.state.pending.WaitingBodies;
+import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.topic.TopicDefaults;
+import io.argosy.raft.RaftNode;
+import io.argosy.raft.ReplicaId;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.process.Lifecycle;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/**
+ * The leading floor with its parts: put together here alone, so that what is simulated is what runs. It exists before
+ * the replica does, because it hears of every entry that is applied; {@link #begin} is called once the replica runs.
+ */
+public final class Leading {
+
+    /**
+     * What it stands on.
+     *
+     * @param group name of the broker group
+     * @param node the replica, which need not run yet
+     * @param timers for clients that share queues
+     * @param answers memory for answers, shared with everything else that clients read
+     * @param elsewhere knows the other broker groups
+     * @param hold what this replica says it knows
+     * @param clockIsCompared whether a wrong clock would be known by now
+     */
+    public record Parts(
+            String group,
+            ReplicaId self,
+            RaftNode node,
+            ReplicatedState state,
+            Access access,
+            TopicDefaults topicDefaults,
+            Duration groupExpiry,
+            RetentionConfig retention,
+            Loops loops,
+            Timers timers,
+            ByteBudget answers,
+            WorkingMemory memory,
+            OtherPlaces elsewhere,
+            LevelHold hold,
+            InstantSource clock,
+            BooleanSupplier clockIsCompared,
+            LongSupplier nanoClock) {}
+
+    private final Parts parts;
+    private final Proposals proposals;
+    private final GroupLeadership leadership;
+    private final ClientRegistry clients;
+    private final TopicUse uses;
+    private final Consuming consuming;
+    private final Members members;
+    private final ConsumerRecorder consumerRecorder;
+    private final OffsetConsumers offsetConsumers;
+    private final DeletedUnread deletedUnread;
+    private final WaitingBodies bodies;
+    private final Retention retention;
+    private final Upgrade upgrade;
+    private final TransactionEnds transactionEnds;
+    private final TopicDoor topicDoor;
+    private final PublishCompact publishCompact;
+    private final GroupExpiry groupExpiry;
+    private final DeletionsDue deletionsDue;
+    private final Map<String, ClientCall> calls;
+    private volatile Optional<DueMessages> dueMessages = Optional.empty();
+
+    /** @param lifecycle closes what is started here */
+    public Leading(Parts parts, Lifecycle lifecycle) {
+        this.parts = parts;
+        ReplicatedState state = parts.state;
+        RaftNode node = parts.node;
+        InstantSource clock = parts.clock;
+        proposals = new Proposals(node, state.machine()::result);
+        leadership = new GroupLeadership(parts.self);
+        state.machine().onRoleChange(leadership::roleChanged);
+        state.machine().onApplied(leadership::applied);
+        // Messages in entries below the trim point can still be read.
+        state.machine().readsFrom(() -> state.queues().trimIndex() + 1);
+        clients = new ClientRegistry(
+                parts.self.value(), parts.nanoClock, parts.memory.of(WorkingMemory.Use.SUBSCRIPTIONS));
+        uses = new TopicUse(state.topics(), parts.access);
+        consuming = lifecycle.add(
+                "consuming",
+                Consuming.start(
+                        new Consuming.Parts(
+                                node,
+                                proposals,
+                                leadership,
+                                state.topics(),
+                                uses,
+                                state.progress(),
+                                clients,
+                                new DeliveryEncoder(parts.group),
+                                parts.loops.workers(),
+                                parts.answers,
+                                parts.memory,
+                                new Consuming.Attempts(
+                                        () -> state.features().isOn(Feature.ATTEMPTS),
+                                        () -> state.features().isOn(Feature.FAILURES),
+                                        () -> state.features().isOn(Feature.GROUPS_WAIT),
+                                        () -> state.features().isOn(Feature.ACK_TIMEOUT),
+                                        parts.topicDefaults.retention()),
+                                () -> state.features().isOn(Feature.KEPT_FILTERS),
+                                () -> state.features().isOn(Feature.USERS_OF_CLIENTS),
+                                clock),
+                        ConsumeConfig.DEFAULT.withTopicsThatAppear(
+                                parts.topicDefaults.autoCreate().enabled()),
+                        state.queues(),
+                        new QueueReader(node.log(), state.topics()),
+                        parts.loops.loop("consume")));
+        members = new Members(uses, leadership, parts.timers);
+        consuming.leaveTo(members::reads);
+        consuming.track(members.published());
+        consumerRecorder = new ConsumerRecorder(
+                state.consumers(),
+                proposals,
+                leadership,
+                () -> state.features().isOn(Feature.CONSUMER_RECORDS),
+                parts.loops.workers(),
+                clock);
+        consuming.positions().replicateWith(consumerRecorder);
+        offsetConsumers = new OffsetConsumers(
+                clients,
+                members.published(),
+                state.progress(),
+                new RecordedGroups(consumerRecorder, state.progress()::groups, parts.nanoClock));
+        consuming.sharesWithOtherGroups(parts.elsewhere::places);
+        groupExpiry = new GroupExpiry(
+                parts.groupExpiry,
+                state.progress(),
+                () -> leadership.view().self() && state.features().isOn(Feature.SETTINGS),
+                clients::clientsOf,
+                group -> {
+                    offsetConsumers.groupDeleted(group);
+                    consuming.deleteGroup(group, deletion -> {});
+                },
+                clock,
+                parts.nanoClock);
+        deletionsDue = new DeletionsDue(
+                state, proposals, () -> leadership.view().self() && parts.clockIsCompared.getAsBoolean(), clock);
+        deletedUnread = new DeletedUnread(state.progress(), state.topics(), state.queues()::trims, parts.nanoClock);
+        bodies = new WaitingBodies(state.waiting(), node.log());
+        retention = new Retention(
+                node,
+                state,
+                proposals,
+                state.topics()::refusing,
+                groupExpiry::isExpired,
+                deletedUnread,
+                consuming::expire,
+                new Keeping(proposals, state.waiting(), bodies, parts.loops.workers(), clock),
+                parts.retention,
+                clock);
+        upgrade = new Upgrade(
+                state.features(),
+                parts.hold,
+                new LevelRise(
+                        node,
+                        proposals,
+                        state.features(),
+                        parts.hold,
+                        new EarlierUse(state.topics(), node.log(), clock.millis()),
+                        clock,
+                        parts.nanoClock));
+        topicDoor = new TopicDoor(
+                proposals,
+                state.topics(),
+                uses,
+                parts.topicDefaults.autoCreate(),
+                parts.topicDefaults.retention(),
+                parts.elsewhere,
+                () -> state.features().isOn(Feature.SPREAD),
+                retention,
+                clock);
+        transactionEnds =
+                new TransactionEnds(parts.group, proposals, state.waiting(), bodies, clock, parts.loops.workers());
+        Delays delays = new Delays(parts.group, state.features(), state.waiting(), parts.clockIsCompared);
+        publishCompact = new PublishCompact(proposals, topicDoor, state.features(), delays, clock);
+        calls = new ClientCalls(parts, this, topicDoor, delays, members).rows();
+        leadership.onChange(() -> {
+            if (leadership.view().self()) {
+                clients.beganToLead();
+            }
+        });
+    }
+
+    /**
+     * The replica runs: delivers what is due, and asks producers about open transactions.
+     *
+     * @param questions gets what knows the questions to producers
+     */
+    public AskedTransactions begin(Consumer<ProducerQuestions.Source> questions, Lifecycle lifecycle) {
+        DueMessages due = lifecycle.add(
+                "delayed messages",
+                new DueMessages(
+                        proposals,
+                        leadership,
+                        parts.state.waiting(),
+                        bodies,
+                        parts.state.features(),
+                        parts.clock,
+                        parts.clockIsCompared,
+                        topicDoor::lookupCount,
+                        parts.loops.timer("delayed-messages")));
+        dueMessages = Optional.of(due);
+        OrphanChecks transactionChecks = lifecycle.add(
+                "transaction checks",
+                new OrphanChecks(
+                        parts.group,
+                        leadership,
+                        parts.state.waiting(),
+                        bodies,
+                        parts.state.topics(),
+                        new DeliveryEncoder(parts.group),
+                        parts.memory.of(WorkingMemory.Use.PRODUCER_QUESTIONS),
+                        parts.clock,
+                        parts.loops.timer("transaction-checks")));
+        questions.accept(transactionChecks);
+        return transactionChecks;
+    }
+
+    /**
+     * What must be looked at twice a second, on the thread that keeps house; asks other replicas for their feature
+     * level.
+     */
+    public void look(Function<ReplicaId, CompletableFuture<Integer>> featureLevel) {
+        upgrade.rise().check(featureLevel);
+        groupExpiry.check();
+        deletionsDue.check();
+        if (leadership.view().self()) {
+            offsetConsumers.record();
+            consumerRecorder.flush();
+        }
+    }
+
+    /** As {@link DueMessages#deliverWhatIsDue}; after {@link #begin}. */
+    public boolean deliverWhatIsDue(Instant time) {
+        return dueMessages.orElseThrow().deliverWhatIsDue(time);
+    }
+
+    /** Calls of clients that only a leader serves, by method. */
+    public Map<String, ClientCall> calls() {
+        return calls;
+    }
+
+    public RaftNode node() {
+        return parts.node;
+    }
+
+    public ReplicatedState state() {
+        return parts.state;
+    }
+
+    public Timers timers() {
+        return parts.timers;
+    }
+
+    /** Memory for answers, shared by everything that clients read. */
+    public ByteBudget answers() {
+        return parts.answers;
+    }
+
+    public TopicDefaults topicDefaults() {
+        return parts.topicDefaults;
+    }
+
+    public Proposals proposals() {
+        return proposals;
+    }
+
+    public GroupLeadership leadership() {
+        return leadership;
+    }
+
+    /** For clients that this replica serves whether it leads or not, too. */
+    public TopicUse uses() {
+        return uses;
+    }
+
+    public ClientRegistry clients() {
+        return clients;
+    }
+
+    public Consuming consuming() {
+        return consuming;
+    }
+
+    /** The consumer groups that have remoting consumers now. */
+    public RemotingGroups remotingGroups() {
+        return members.published();
+    }
+
+    public ConsumerRecorder consumerRecorder() {
+        return consumerRecorder;
+    }
+
+    public OffsetConsumers offsetConsumers() {
+        return offsetConsumers;
+    }
+
+    /** As {@link Consuming#seek}; classic consumers hear of it, too. */
+    public void seek(String group, int topicId, Move move, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
+        consuming.seek(group, topicId, move, offsets, outcome -> {
+            if (outcome.isDone()) {
+                offsets.keySet().forEach(queueId -> remotingGroups().reset(new QueueRef(group, topicId, queueId)));
+                parts.state.topics().topic(topicId).ifPresent(topic -> members.sought(group, topic.name(), offsets));
+            }
+            answer.accept(outcome);
+        });
+    }
+
+    /** On a replica that does not lead, too. */
+    public WaitingBodies bodies() {
+        return bodies;
+    }
+
+    public Retention retention() {
+        return retention;
+    }
+
+    public DeletedUnread deletedUnread() {
+        return deletedUnread;
+    }
+
+    public Upgrade upgrade() {
+        return upgrade;
+    }
+
+    public TransactionEnds transactionEnds() {
+        return transactionEnds;
+    }
+
+    public PublishCompact publishCompact() {
+        return publishCompact;
+    }
+}

@@ -1,0 +1,70 @@
+package io.argosy.broker.leader.access;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.state.command.ReplaceSettings;
+import io.argosy.broker.state.settings.SharedSettings;
+import io.argosy.proto.v1.AccessMode;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.SeparateNamespaces;
+import io.argosy.wire.name.Namespaces;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The namespaces of clients that the cluster keeps apart, as this replica knows them. Any thread. */
+public final class ClientNamespaces implements Supplier<Namespaces> {
+
+    private static final Logger log = LoggerFactory.getLogger(ClientNamespaces.class);
+
+    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    private volatile Namespaces namespaces = Namespaces.NONE;
+    private volatile SeparateNamespaces told =
+            SeparateNamespaces.newBuilder().setNone(true).build();
+
+    /** From now on these count. */
+    public void follow(SharedSettings settings) {
+        settings.onChange(() -> settings.current().ifPresent(this::learn));
+        settings.current().ifPresent(this::learn);
+    }
+
+    private void learn(ReplaceSettings settings) {
+        ClusterSettings content;
+        try {
+            content = ClusterSettings.parseFrom(settings.content());
+        } catch (InvalidProtocolBufferException e) {
+            log.error("cannot read the namespaces; the previous ones still apply version={}", settings.version(), e);
+            return;
+        }
+        List<String> names = content.getNamespacesList();
+        boolean accessOn = content.getAccess() == AccessMode.ACCESS_MODE_ON;
+        boolean changed = told.getNone() || !names.equals(told.getNamesList()) || accessOn != told.getAccessOn();
+        told = SeparateNamespaces.newBuilder()
+                .setEra(settings.version().era())
+                .setVersion(settings.version().version())
+                .addAllNames(names)
+                .setAccessOn(accessOn)
+                .build();
+        if (changed) {
+            namespaces = Namespaces.of(names);
+            log.info("isolated namespaces names={}", names);
+            listeners.forEach(Runnable::run);
+        }
+    }
+
+    /** Runs the action after each change of what is {@link #told}, on the applier thread. */
+    public void onChange(Runnable action) {
+        listeners.add(action);
+    }
+
+    @Override
+    public Namespaces get() {
+        return namespaces;
+    }
+
+    /** For name servers, which also hear whether access control is on, and whether there are any settings. */
+    public SeparateNamespaces told() {
+        return told;
+    }
+}

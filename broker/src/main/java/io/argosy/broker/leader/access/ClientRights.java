@@ -1,0 +1,392 @@
+package io.argosy.broker.leader.access;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.leader.core.Access;
+import io.argosy.broker.leader.core.Caller;
+import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.state.command.ReplaceSettings;
+import io.argosy.broker.state.settings.SharedSettings;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.Grant;
+import io.argosy.proto.v1.GrantedAction;
+import io.argosy.proto.v1.OlderSecret;
+import io.argosy.proto.v1.User;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Status;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.remoting.ClassicAudit;
+import io.argosy.server.remoting.ClassicKeys;
+import io.argosy.server.remoting.ClassicSignature;
+import io.argosy.server.session.SessionGate.Claim;
+import io.argosy.wire.access.AccessTable;
+import io.argosy.wire.access.Identity;
+import io.argosy.wire.access.Right;
+import io.argosy.wire.access.Right.Action;
+import io.argosy.wire.access.Right.Resource;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.protocol.Statuses;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Judges by the table that this replica has. While the cluster has none, every client may do everything. */
+public final class ClientRights implements Access, ClassicKeys {
+
+    private static final Logger log = LoggerFactory.getLogger(ClientRights.class);
+
+    private final ClusterSecret secret;
+    private final MissingRights missing;
+    private volatile AccessTable table = AccessTable.NONE;
+    private volatile List<String> managedByAll = List.of();
+
+    /** Users that have two secrets, and when a client signed with the older one here. */
+    private final Map<String, Long> olderSecretNanos = new ConcurrentHashMap<>();
+
+    private volatile boolean openToEverybody = true;
+    private volatile BooleanSupplier knowsCluster = () -> true;
+
+    public ClientRights(ClusterSecret secret, InstantSource clock) {
+        this.secret = secret;
+        this.missing = new MissingRights(clock);
+    }
+
+    /** Else clients on other machines need a user, also while access control is off or only counts. */
+    public void openToEverybody(boolean open) {
+        openToEverybody = open;
+    }
+
+    /** Nothing is allowed before that: a new broker group may lack the table that the others have. */
+    public void closeUntil(BooleanSupplier known) {
+        knowsCluster = known;
+    }
+
+    /** From now on these count. */
+    public void follow(SharedSettings settings) {
+        settings.onChange(() -> settings.current().ifPresent(this::learn));
+        settings.current().ifPresent(this::learn);
+        secret.onChange(() -> settings.current().ifPresent(this::learn));
+    }
+
+    private void learn(ReplaceSettings settings) {
+        AccessTable next;
+        try {
+            ClusterSettings content = ClusterSettings.parseFrom(settings.content());
+            next = AccessTable.of(content, secret, user -> olderSecretNanos.put(user, System.nanoTime()));
+            olderSecretNanos
+                    .keySet()
+                    .retainAll(content.getUsersList().stream()
+                            .filter(user -> user.getSecretsCount() > 1)
+                            .map(User::getName)
+                            .toList());
+            managedByAll = content.getGrantsList().stream()
+                    .filter(grant -> grant.getUser().equals(AccessTable.EVERYONE)
+                            && grant.getAction() == GrantedAction.GRANTED_ACTION_MANAGE)
+                    .map(Grant::getResource)
+                    .toList();
+        } catch (InvalidProtocolBufferException e) {
+            log.error(
+                    "cannot read the users and permissions; the previous ones still apply version={}",
+                    settings.version(),
+                    e);
+            return;
+        }
+        missing.judgeBy(next);
+        table = next;
+        log.info(
+                "users and permissions version={} home={} access={}",
+                settings.version().version(),
+                settings.version().home(),
+                next.isOff() ? "off" : next.isLogOnly() ? "log" : "on");
+        if (!next.isOpen()) {
+            log.error("no user can be authenticated: the cluster secret was changed without 'argosy cluster rekey'");
+        }
+    }
+
+    /** Who still needs the older one of two secrets. */
+    public List<OlderSecret> olderSecrets() {
+        long now = System.nanoTime();
+        return olderSecretNanos.entrySet().stream()
+                .map(used -> OlderSecret.newBuilder()
+                        .setUser(used.getKey())
+                        .setAgeMillis(TimeUnit.NANOSECONDS.toMillis(Math.max(0, now - used.getValue())))
+                        .build())
+                .toList();
+    }
+
+    /** What every user may manage, as it was granted: mostly a mistake. */
+    public List<String> managedByAll() {
+        return managedByAll;
+    }
+
+    /**
+     * Whose access key signed the call, else whose certificate the client has shown. Also while access control is off:
+     * a call may wait until it is on.
+     */
+    public Identity identify(ClientHeaders headers) {
+        return atDoor(table.identify(headers), headers.elsewhere());
+    }
+
+    /** The verdict goes with the identity, also to the leader, which does not know where a call came from. */
+    private Identity atDoor(Identity identity, boolean elsewhere) {
+        return openToEverybody || !elsewhere || identity.isKnown() ? identity : identity.keptOut();
+    }
+
+    @Override
+    public Optional<String> keepsOut(Supplier<Identity> signed, ClientConnection connection) {
+        if (openToEverybody || !connection.isFromElsewhere()) {
+            return Optional.empty();
+        }
+        Identity key = signed.get();
+        Identity identity = key.equals(Identity.NONE) && !connection.user().isEmpty()
+                ? table.certified(connection.user(), connection.userSinceMillis())
+                : key;
+        return keptOut(atDoor(identity, true)).map(Refusal::text);
+    }
+
+    private static Optional<Refusal> keptOut(Identity identity) {
+        return identity.isKeptOut()
+                ? Optional.of(new Refusal(Code.UNAUTHORIZED, identity.problem()))
+                : Optional.empty();
+    }
+
+    /** Asks whose key it is only if that can matter. */
+    private Optional<Status> keptOut(ClientHeaders headers, Function<ClientHeaders, Identity> identity) {
+        return openToEverybody || !headers.elsewhere()
+                ? Optional.empty()
+                : keptOut(identity.apply(headers)).map(refusal -> Statuses.of(refusal.code(), refusal.text()));
+    }
+
+    @Override
+    public Identity identify(String accessKey, ByteString signed, String signature, boolean operator) {
+        AccessTable now = table;
+        Identity identity = now.identify(accessKey, signed.toByteArray(), signature);
+        // Until access control is on, a wrong key stops no application.
+        return identity.isKnown() || operator || !(now.isOff() || now.isLogOnly()) ? identity : Identity.NONE;
+    }
+
+    @Override
+    public boolean judgesRoutes() {
+        return !table.isOff();
+    }
+
+    /**
+     * Also accepts the remoting signature that a name server relays. It contains no time, so use this only for a route
+     * lookup, or for a request that is compared with the signed bytes.
+     */
+    public Identity identifyRelayed(ClientHeaders headers) {
+        return ClassicSignature.of(headers)
+                .map(classic -> atDoor(
+                        table.identify(classic.accessKey(), classic.signed(), classic.signature()),
+                        headers.elsewhere()))
+                .orElseGet(() -> identify(headers));
+    }
+
+    @Override
+    public boolean letsIn(String user) {
+        AccessTable now = table;
+        return now.isOff() || now.isLogOnly() || now.isActive(user);
+    }
+
+    @Override
+    public boolean mayManage(String user, String group) {
+        return table.allows(user, Right.to(Action.MANAGE, Resource.GROUP, group));
+    }
+
+    @Override
+    public boolean isAdminDisabled(String user) {
+        return table.isRemotingAdminDisabled(user);
+    }
+
+    @Override
+    public ClassicAudit audit() {
+        return missing.operators()::remoting;
+    }
+
+    @Override
+    public boolean mayRead(String user, String topic) {
+        return may(user, Action.SUBSCRIBE, topic);
+    }
+
+    @Override
+    public boolean mayWrite(String user, String topic) {
+        return may(user, Action.PUBLISH, topic);
+    }
+
+    private boolean may(String user, Action action, String topic) {
+        AccessTable now = table;
+        return now.isOff()
+                ? knowsCluster.getAsBoolean()
+                : now.isLogOnly() || now.allows(user, Right.to(action, Resource.TOPIC, topic));
+    }
+
+    @Override
+    public boolean may(Caller caller, Action action, Resource resource, String name) {
+        if (!openToEverybody && caller.identity().isKeptOut()) {
+            return false;
+        }
+        AccessTable now = table;
+        if (now.isOff()) {
+            return knowsCluster.getAsBoolean();
+        }
+        Right right = Right.to(action, resource, name);
+        if (now.allows(caller.identity().user(), right)) {
+            return true;
+        }
+        missing.add(caller, right);
+        return now.isLogOnly();
+    }
+
+    @Override
+    public Refusal refusal(Caller caller, Right wanted) {
+        return refusal(caller, List.of(Right.to(wanted.action(), wanted.resource(), wanted.name())));
+    }
+
+    private Refusal refusal(Caller caller, List<Right> lacks) {
+        Identity identity = caller.identity();
+        if (identity.isKeptOut()) {
+            return keptOut(identity).orElseThrow();
+        }
+        AccessTable now = table;
+        if (now.isOff()) {
+            return notYetKnown();
+        }
+        if (!now.isActive(identity.user())) {
+            return unknown(identity);
+        }
+        return new Refusal(
+                Code.FORBIDDEN,
+                "user '" + identity.user() + "' lacks the permission to "
+                        + lacks.stream().map(Right::toString).collect(Collectors.joining(", "))
+                        + "; an operator grants it with 'argosy acl grant " + identity.user() + " "
+                        + lacks.get(0).inCommand()
+                        + "'");
+    }
+
+    private static Refusal notYetKnown() {
+        return new Refusal(
+                Code.HA_NOT_AVAILABLE,
+                "this broker group is new and has not received the users of the cluster yet; see the"
+                        + " broker log for the reason");
+    }
+
+    private static Refusal unknown(Identity identity) {
+        return new Refusal(
+                Code.UNAUTHORIZED,
+                "this client needs a valid access key: "
+                        + (identity.isKnown()
+                                ? "user '" + identity.user() + "' was disabled or removed"
+                                : identity.problem()));
+    }
+
+    /**
+     * Whether a client may be what it says it is.
+     *
+     * @param address of its connection
+     * @return why it may not, for the client
+     */
+    public Optional<Status> problem(ClientHeaders headers, String address, Claim claim) {
+        AccessTable now = table;
+        Optional<Status> keptOut = keptOut(headers, this::identify);
+        if (keptOut.isPresent() || now.isOff()) {
+            return keptOut;
+        }
+        Caller caller = new Session(headers.clientId(), identify(headers), address);
+        List<Right> wanted = new ArrayList<>();
+        // A tool only names its group while it browses. To receive or commit in that group, it needs the permission.
+        if (!claim.group().isEmpty() && !ResourceNames.isToolGroup(claim.group())) {
+            wanted.add(Right.to(Action.SUBSCRIBE, Resource.GROUP, claim.group()));
+        }
+        claim.reads().forEach(topic -> wanted.add(Right.to(Action.SUBSCRIBE, Resource.TOPIC, topic)));
+        claim.writes().forEach(topic -> wanted.add(Right.to(Action.PUBLISH, Resource.TOPIC, topic)));
+        // All of them, so that an operator sees at once what is missing.
+        List<Right> lacks = wanted.stream()
+                .filter(right -> !may(caller, right.action(), right.resource(), right.name()))
+                .toList();
+        if (lacks.isEmpty() && (now.isLogOnly() || caller.identity().isKnown())) {
+            return Optional.empty();
+        }
+        Refusal refusal = refusal(caller, lacks);
+        return Optional.of(Statuses.of(refusal.code(), refusal.text()));
+    }
+
+    /**
+     * Whether a client may know where the topic is: if it may do anything with it. What it wants there is not known
+     * yet.
+     *
+     * @param address of its connection
+     * @return why it may not, for the client
+     */
+    public Optional<Status> routeProblem(ClientHeaders headers, String address, String topic) {
+        AccessTable now = table;
+        Optional<Status> keptOut = keptOut(headers, this::identifyRelayed);
+        if (keptOut.isPresent() || now.isOff() || now.isLogOnly()) {
+            return keptOut;
+        }
+        Caller caller = new Session(headers.clientId(), identifyRelayed(headers), address);
+        String user = caller.identity().user();
+        if (Arrays.stream(Action.values())
+                .anyMatch(action -> now.allows(user, Right.to(action, Resource.TOPIC, topic)))) {
+            return Optional.empty();
+        }
+        Right read = Right.to(Action.SUBSCRIBE, Resource.TOPIC, topic);
+        if (!now.isActive(user) || ResourceNames.isDeadLetters(topic)) {
+            missing.add(caller, read);
+            Refusal refusal = refusal(caller, List.of(read));
+            return Optional.of(Statuses.of(refusal.code(), refusal.text()));
+        }
+        missing.addRoute(caller, read);
+        Right write = Right.to(Action.PUBLISH, Resource.TOPIC, topic);
+        String grant = "'argosy acl grant " + user + " ";
+        return Optional.of(Statuses.of(
+                Code.FORBIDDEN,
+                "user '" + user + "' has no permission on " + read.resourceText() + "; an operator grants it with "
+                        + grant + write.inCommand() + "' to send, or with " + grant + read.inCommand()
+                        + "' to receive"));
+    }
+
+    /**
+     * Why a client can have no right here at all, for the client; empty if it may have some. To be asked before
+     * anything of it is kept.
+     */
+    public Optional<Refusal> stranger(Identity identity) {
+        if (identity.isKeptOut()) {
+            return keptOut(identity);
+        }
+        AccessTable now = table;
+        if (now.isOff()) {
+            return knowsCluster.getAsBoolean() ? Optional.empty() : Optional.of(notYetKnown());
+        }
+        return now.isLogOnly() || now.isActive(identity.user()) ? Optional.empty() : Optional.of(unknown(identity));
+    }
+
+    /** Whether an access key protects nothing here, and its owner should hear that. */
+    public boolean ignoresKeys() {
+        return table.isOff() && openToEverybody;
+    }
+
+    /** As this replica has them now. */
+    public AccessTable table() {
+        return table;
+    }
+
+    /** What clients of this replica did, or tried, without the right to it. */
+    public MissingRights missing() {
+        return missing;
+    }
+
+    private record Session(String clientId, Identity identity, String address) implements Caller {}
+}

@@ -1,0 +1,184 @@
+package io.argosy.broker.leader.access;
+
+import io.argosy.proto.v1.ChangeNote;
+import io.argosy.proto.v1.NoteKind;
+import io.argosy.proto.v1.PassedOnBy;
+import io.argosy.server.remoting.ClassicAudit;
+import io.argosy.wire.name.Addresses;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Notes what operators do though they change nothing: which topics they read, what they were refused, and who failed to
+ * log in. Each is noted once an hour, and there is an end to it: the notes lie in the log of the group. Any thread.
+ */
+public final class Noticed {
+
+    private static final Duration AGAIN = Duration.ofHours(1);
+
+    /** How often it is looked which notes are that old. */
+    private static final Duration LOOK = Duration.ofMinutes(1);
+
+    /** Of one kind, within that time. */
+    static final int MAX = 1_000;
+
+    /** The same of one user, or of one address without a user. */
+    static final int MAX_OF_ONE = 200;
+
+    /** Of an access key that no user has. */
+    private static final int NAME_CHARS_MAX = 127;
+
+    private record Note(String who, String what) {}
+
+    /** There is no room for it, and that is to be noted. */
+    private static final int FULL = -1;
+
+    /** When each was noted, and how many each has. */
+    private static final class Seen {
+        private final Map<Note, Long> notes = new HashMap<>();
+        private final Map<String, Integer> counts = new HashMap<>();
+        private long lookedMillis;
+        private Optional<Long> fullMillis = Optional.empty();
+
+        /** @return how many there are of the same; 0 if this is not to be noted; or {@link #FULL} */
+        int add(Note note, long millis) {
+            if (Math.abs(millis - lookedMillis) >= LOOK.toMillis()) {
+                lookedMillis = millis;
+                forgetUntil(millis - AGAIN.toMillis());
+            }
+            int count = counts.getOrDefault(note.who, 0);
+            if (notes.containsKey(note) || count >= MAX_OF_ONE) {
+                return 0;
+            }
+            if (notes.size() >= MAX) {
+                boolean isNews = fullMillis
+                        .filter(last -> millis - last < AGAIN.toMillis())
+                        .isEmpty();
+                fullMillis = isNews ? Optional.of(millis) : fullMillis;
+                return isNews ? FULL : 0;
+            }
+            notes.put(note, millis);
+            counts.put(note.who, count + 1);
+            return count + 1;
+        }
+
+        private void forgetUntil(long millis) {
+            notes.entrySet().removeIf(note -> {
+                boolean isOver = note.getValue() <= millis;
+                if (isOver) {
+                    counts.merge(note.getKey().who, -1, Integer::sum);
+                }
+                return isOver;
+            });
+            counts.values().removeIf(count -> count == 0);
+        }
+    }
+
+    private final Map<NoteKind, Seen> seen = new EnumMap<>(NoteKind.class);
+    private final InstantSource clock;
+    private final WrongSecrets wrongSecrets;
+    private volatile Consumer<ChangeNote> notes = note -> {};
+
+    public Noticed(InstantSource clock) {
+        this.clock = clock;
+        this.wrongSecrets = new WrongSecrets();
+    }
+
+    /** From now on these go there. */
+    public void into(Consumer<ChangeNote> list) {
+        notes = list;
+    }
+
+    /** Of those that fail to log in. */
+    public WrongSecrets wrongSecrets() {
+        return wrongSecrets;
+    }
+
+    /** The operator sees bodies, keys or properties of the topic's messages. */
+    public void read(PassedOnBy operator, String topic) {
+        notice(NoteKind.NOTE_KIND_READ, operator, "read messages", "topic:" + topic, "");
+    }
+
+    /**
+     * @param method of the command, by its bare name
+     * @param resource that the operator lacks a right to; may be empty
+     */
+    public void refused(PassedOnBy operator, String method, String resource, String why) {
+        notice(
+                NoteKind.NOTE_KIND_REFUSED,
+                operator,
+                method.replaceAll("(?<=.)([A-Z])", " $1").toLowerCase(Locale.ROOT),
+                resource,
+                why);
+    }
+
+    /** @param user that the caller says it is */
+    public void failedLogin(String address, String user, String why) {
+        String shown = user.length() <= NAME_CHARS_MAX ? user : user.substring(0, NAME_CHARS_MAX);
+        notice(
+                NoteKind.NOTE_KIND_LOGIN,
+                PassedOnBy.newBuilder().setAddress(address).build(),
+                "log in",
+                shown.isEmpty() ? "" : "user:" + shown,
+                why);
+    }
+
+    /** Records a request of a remoting client. */
+    public void remoting(ClassicAudit.Event event) {
+        PassedOnBy by = PassedOnBy.newBuilder()
+                .setUser(event.user())
+                .setAddress(event.address())
+                .build();
+        switch (event.kind()) {
+            case READ -> notice(NoteKind.NOTE_KIND_READ, by, event.action(), event.resource(), event.details());
+            case REFUSAL -> notice(NoteKind.NOTE_KIND_REFUSED, by, event.action(), event.resource(), event.details());
+            case FAILED_LOGIN -> failedLogin(event.address(), event.user(), event.details());
+        }
+    }
+
+    /** Somebody that does not belong to the cluster, or has another secret, has called a port for servers. */
+    public void refusedServer(String address, String why) {
+        notice(
+                NoteKind.NOTE_KIND_LOGIN,
+                PassedOnBy.newBuilder().setAddress(address).build(),
+                "connect as a server",
+                "",
+                why);
+    }
+
+    private void notice(NoteKind kind, PassedOnBy by, String action, String resource, String details) {
+        String who = by.getUser().isEmpty() ? Addresses.host(by.getAddress()) : by.getUser();
+        long now = clock.millis();
+        int count;
+        synchronized (seen) {
+            count = seen.computeIfAbsent(kind, first -> new Seen()).add(new Note(who, action + ' ' + resource), now);
+        }
+        if (count == FULL) {
+            notes.accept(ChangeNote.newBuilder()
+                    .setKind(kind)
+                    .setBy(by)
+                    .setAction("leave out notes")
+                    .setDetails("there were " + MAX
+                            + " of this kind within the hour at this broker: this one and others are not"
+                            + " noted until the first of them are an hour old")
+                    .build());
+        } else if (count > 0) {
+            notes.accept(ChangeNote.newBuilder()
+                    .setKind(kind)
+                    .setBy(by)
+                    .setAction(action)
+                    .setResource(resource)
+                    .setDetails(
+                            count < MAX_OF_ONE
+                                    ? details
+                                    : (details + " (more of this is not noted within the hour)").strip())
+                    .build());
+        }
+    }
+}

@@ -1,0 +1,111 @@
+package io.argosy.broker.leader.consume;
+
+import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.leader.leases.EventLoop;
+import io.argosy.broker.state.topic.Topics;
+import io.argosy.broker.state.topic.Topics.Change;
+import io.argosy.proto.v2.Code;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.wire.name.ResourceNames;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Receives from topics that do not exist yet. Where the first message creates a topic, its consumers may well start
+ * earlier: they wait for the topic as they would for a message. On the loop, but for {@link #mayAppear}.
+ */
+final class AbsentTopics {
+
+    private static final Logger log = LoggerFactory.getLogger(AbsentTopics.class);
+
+    /** Named in the log, once each: a mistyped name shows nowhere else. */
+    private static final int NAMED_MAX = 1000;
+
+    private static final class Wait {
+
+        final String topic;
+        final ByteBudget slots;
+        final Runnable again;
+        Optional<EventLoop.Timer> timeout = Optional.empty();
+
+        Wait(String topic, ByteBudget slots, Runnable again) {
+            this.slots = slots;
+            this.topic = topic;
+            this.again = again;
+        }
+    }
+
+    private final Consuming consuming;
+    private final Topics topics;
+    private final Map<String, Set<Wait>> waiting = new HashMap<>();
+    private final Set<String> named = new HashSet<>();
+
+    AbsentTopics(Consuming consuming, Topics topics) {
+        this.consuming = consuming;
+        this.topics = topics;
+        topics.onChange(change -> {
+            if (change instanceof Change.Created created) {
+                consuming.loop().execute(() -> appeared(created.topic().name()));
+            }
+        });
+    }
+
+    /** Whether the first message, or the first dead letter, would create the topic. Any thread. */
+    boolean mayAppear(String topic) {
+        return ResourceNames.isDeadLetters(topic)
+                || (consuming.config().topicsAppear() && ResourceNames.creatable(topic));
+    }
+
+    /** @param again the receive from its beginning, for when the topic is there */
+    void await(String topic, String group, ByteBudget slots, long untilNanos, ResponseSink sink, Runnable again) {
+        if (topics.topic(topic).isPresent()) {
+            again.run();
+            return;
+        }
+        if (named.size() < NAMED_MAX && named.add(topic)) {
+            log.info(
+                    "a consumer group is waiting for a topic that will be created by its first message"
+                            + " topic={} group={}",
+                    topic,
+                    group);
+        }
+        if (!slots.take(1)) {
+            sink.refuse(Code.TOO_MANY_REQUESTS, "too many receive requests are waiting for messages");
+            return;
+        }
+        Wait wait = new Wait(topic, slots, again);
+        waiting.computeIfAbsent(topic, absent -> new LinkedHashSet<>()).add(wait);
+        wait.timeout = Optional.of(consuming.loop().at(untilNanos, () -> {
+            leave(wait);
+            sink.refuse(
+                    Code.MESSAGE_NOT_FOUND,
+                    "there is no topic " + topic + " yet; it is created when the first message is sent");
+        }));
+        sink.onCancel(() -> consuming.loop().execute(() -> leave(wait)));
+    }
+
+    private void appeared(String topic) {
+        for (Wait wait : List.copyOf(waiting.getOrDefault(topic, Set.of()))) {
+            leave(wait);
+            wait.again.run();
+        }
+    }
+
+    private void leave(Wait wait) {
+        Set<Wait> others = waiting.get(wait.topic);
+        if (others != null && others.remove(wait)) {
+            wait.slots.giveBack(1);
+            wait.timeout.ifPresent(EventLoop.Timer::cancel);
+            if (others.isEmpty()) {
+                waiting.remove(wait.topic);
+            }
+        }
+    }
+}

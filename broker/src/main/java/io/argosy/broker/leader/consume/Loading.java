@@ -1,0 +1,96 @@
+package io.argosy.broker.leader.consume;
+
+import io.argosy.broker.leader.leases.HandOut;
+import io.argosy.broker.leader.leases.HandOut.Slice;
+import io.argosy.broker.leader.leases.QueueMessages;
+import io.argosy.broker.state.queue.StoredMessage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/** The messages of a hand-out on their way into memory, as many as go into one answer. One thread at a time. */
+final class Loading {
+
+    /**
+     * Node.js, and Go up to 5.1.2, take 4 MiB at once and lose the whole answer if one message has more. What the
+     * server adds to a message is less than 1 KiB.
+     */
+    private static final int CROWD_BYTES_MAX = (4 << 20) - 1024;
+
+    private final QueueMessages queueMessages;
+    private final int topicId;
+    private final HandOut handOut;
+    private final AnswerMemory memory;
+    private final List<List<StoredMessage>> loaded = new ArrayList<>();
+    private long bytes;
+    private boolean foundNoMemory;
+
+    Loading(QueueMessages queueMessages, int topicId, HandOut handOut, AnswerMemory memory) {
+        this.queueMessages = queueMessages;
+        this.topicId = topicId;
+        this.handOut = handOut;
+        this.memory = memory;
+    }
+
+    /** Of the hand-out's n-th slice, from its first message on. */
+    List<StoredMessage> messages(int slice) {
+        return slice < loaded.size() ? loaded.get(slice) : List.of();
+    }
+
+    /** The loaded messages of all slices. */
+    Stream<StoredMessage> all() {
+        return loaded.stream().flatMap(List::stream);
+    }
+
+    /** Not even the first message found room. */
+    boolean foundNoMemory() {
+        return foundNoMemory;
+    }
+
+    /** Slice after slice, so that the bytes of one answer stay bounded. */
+    CompletableFuture<Loading> go() {
+        int next = loaded.size();
+        if (next == handOut.slices().size() || (bytes >= memory.loadBytesMax() && next > 0)) {
+            return CompletableFuture.completedFuture(this);
+        }
+        Slice slice = handOut.slices().get(next);
+        return queueMessages
+                .read(topicId, slice.queue().ref.queueId(), slice.first(), slice.count(), memory.loadBytesMax() - bytes)
+                .thenCompose(messages -> {
+                    List<StoredMessage> own = messages.stream()
+                            .filter(message -> message.offset() < slice.first() + slice.count())
+                            .toList();
+                    boolean first = loaded.stream().allMatch(List::isEmpty);
+                    List<StoredMessage> together = together(own, first);
+                    long bytesNow = bytes
+                            + together.stream()
+                                    .mapToLong(message -> message.bytes().remaining())
+                                    .sum();
+                    if (!memory.holds(bytesNow)) {
+                        foundNoMemory = first;
+                        return CompletableFuture.completedFuture(this);
+                    }
+                    bytes = bytesNow;
+                    loaded.add(together);
+                    if (together.size() < own.size() || together.stream().anyMatch(Loading::travelsAlone)) {
+                        return CompletableFuture.completedFuture(this);
+                    }
+                    return go();
+                });
+    }
+
+    private static boolean travelsAlone(StoredMessage message) {
+        return message.bytes().remaining() > CROWD_BYTES_MAX;
+    }
+
+    /** The messages that can go in one answer, from the first one on. */
+    private static List<StoredMessage> together(List<StoredMessage> messages, boolean first) {
+        for (int i = 0; i < messages.size(); i++) {
+            if (travelsAlone(messages.get(i))) {
+                return messages.subList(0, first && i == 0 ? 1 : i);
+            }
+        }
+        return messages;
+    }
+}

@@ -1,0 +1,41 @@
+package io.argosy.broker.leader.consume;
+
+import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.group.QueueRef;
+import io.argosy.broker.state.queue.StoredMessage;
+import java.util.OptionalLong;
+
+/** Coordinates the pulls and commits of remoting consumers with the other members of their group. Any thread. */
+public interface RemotingConsumers {
+
+    /** For a leader that tracks no members. */
+    RemotingConsumers NONE = new RemotingConsumers() {};
+
+    /** Records a consumer's commit, and returns the offset to store for the whole group. */
+    default long commit(CallContext caller, QueueRef queue, long offset) {
+        return offset;
+    }
+
+    /** Returns the offset at which the consumer resumes, which applies if it is above the offset stored for the group. */
+    default OptionalLong resumeOffset(CallContext caller, QueueRef queue) {
+        return OptionalLong.empty();
+    }
+
+    /** Returns whether a message of the group's retry topic is for other members only. */
+    default boolean isRetryOfOthers(CallContext caller, String group, StoredMessage message) {
+        return false;
+    }
+
+    /**
+     * Returns the filter to apply to a pull. It can match more than the consumer's own filter.
+     *
+     * @param topic the full name
+     */
+    default Filter filterOfPull(CallContext caller, String group, String topic, Filter own) {
+        return own;
+    }
+
+    /** Records that a consumer received the messages below the offset. */
+    default void pulled(QueueRef queue, long nextOffset) {}
+}

@@ -1,0 +1,44 @@
+package io.argosy.broker.leader.core;
+
+import io.argosy.proto.v2.Code;
+import io.argosy.wire.access.Identity;
+import io.argosy.wire.access.Right;
+import io.argosy.wire.access.Right.Action;
+import io.argosy.wire.access.Right.Resource;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Which client may do what. Asked for each use of a topic or a consumer group, most of them by way of {@link TopicUse}.
+ * Any thread, for each message that comes alone: must be cheap.
+ */
+@FunctionalInterface
+public interface Access {
+
+    /** Every client may do everything. */
+    Access OPEN = (caller, action, resource, name) -> true;
+
+    boolean may(Caller caller, Action action, Resource resource, String name);
+
+    /** @throws Refusal if it may not */
+    default void require(Caller caller, Action action, Resource resource, String name) {
+        if (!may(caller, action, resource, name)) {
+            throw refusal(caller, new Right(action, resource, name, false));
+        }
+    }
+
+    /**
+     * Charges a topic or a consumer group to the user's quota, unless it exists already. Call this after the permission
+     * check and before a request that may create it.
+     *
+     * @return the error if the user has reached the quota
+     */
+    default Optional<Refusal> reserve(Supplier<Identity> identity, Resource resource, String name) {
+        return Optional.empty();
+    }
+
+    /** What a client without the right is told. */
+    default Refusal refusal(Caller caller, Right missing) {
+        return new Refusal(Code.FORBIDDEN, "client " + caller.clientId() + " lacks the permission to " + missing);
+    }
+}

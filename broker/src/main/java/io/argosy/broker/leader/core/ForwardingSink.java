@@ -1,0 +1,50 @@
+package io.argosy.broker.leader.core;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v2.Status;
+import java.util.List;
+
+/** Passes everything on: for those that only look at some of it. */
+public abstract class ForwardingSink implements ResponseSink {
+
+    private final ResponseSink sink;
+
+    protected ForwardingSink(ResponseSink sink) {
+        this.sink = sink;
+    }
+
+    @Override
+    public void next(ByteString response) {
+        sink.next(response);
+    }
+
+    @Override
+    public List<ByteString> refusal(Status status) {
+        return sink.refusal(status);
+    }
+
+    @Override
+    public void complete() {
+        sink.complete();
+    }
+
+    @Override
+    public void notLeader() {
+        sink.notLeader();
+    }
+
+    @Override
+    public void outcomeUnknown() {
+        sink.outcomeUnknown();
+    }
+
+    @Override
+    public boolean cancelled() {
+        return sink.cancelled();
+    }
+
+    @Override
+    public void onCancel(Runnable action) {
+        sink.onCancel(action);
+    }
+}

@@ -1,0 +1,393 @@
+package io.argosy.broker.leader.deadletter;
+
+import static io.argosy.wire.name.LetterProperties.ATTEMPTS;
+import static io.argosy.wire.name.LetterProperties.FAILURE;
+import static io.argosy.wire.name.LetterProperties.FAILURE_KIND;
+import static io.argosy.wire.name.LetterProperties.ORIGIN_MESSAGE_ID;
+import static io.argosy.wire.name.LetterProperties.ORIGIN_OFFSET;
+import static io.argosy.wire.name.LetterProperties.ORIGIN_QUEUE;
+import static io.argosy.wire.name.LetterProperties.ORIGIN_TOPIC;
+import static io.argosy.wire.name.LetterProperties.REASON;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.leader.core.Proposals;
+import io.argosy.broker.leader.deadletter.DeadLetterCalls.Refusing;
+import io.argosy.broker.leader.leases.Leases;
+import io.argosy.broker.leader.leases.LiveTerm.Room;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.command.Release;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.group.QueueRef;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.release.ReleaseApplier;
+import io.argosy.broker.state.topic.TopicOutcome;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v2.DeadLetterQueue;
+import io.argosy.proto.v2.Message;
+import io.argosy.wire.batch.BytesHash;
+import io.argosy.wire.name.LetterProperties;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.FailureText;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Moves messages that must not be delivered again to the dead letters of their group: a topic like others. One entry
+ * adds the letter and acknowledges the message, so that it happens exactly once, also if the leader changes. What
+ * cannot be moved now is tried again; until then no consumer gets the message. On the loop, but for loading and
+ * encoding.
+ */
+public final class DeadLetters {
+
+    private static final Logger log = LoggerFactory.getLogger(DeadLetters.class);
+
+    /** Each may have 4 MiB. */
+    private static final int UNDER_WAY_MAX = 8;
+
+    private static final String NOT_LEADING = "the leader changed";
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** Where a message goes. */
+    public enum Way {
+        /** To the dead letters; tried until it is there. */
+        THERE,
+        /** To the dead letters, if that can be done at once: it is about to be deleted. */
+        THERE_AT_ONCE,
+        /** The same at the request of an operator, who is told if another change came first. */
+        BY_OPERATOR,
+        /** It is a letter, and goes to the topic that it came from, if that can be done at once. */
+        BACK,
+        /** As {@link #BACK}, but only the consumer group that owns the dead-letter queue receives the message. */
+        BACK_TO_GROUP;
+
+        boolean isRedrive() {
+            return this == BACK || this == BACK_TO_GROUP;
+        }
+
+        /** Whether the caller needs to know that this very request did it; else only that it is done. */
+        boolean isAsked() {
+            return this == BY_OPERATOR || isRedrive();
+        }
+    }
+
+    /**
+     * What {@link Dead#whenOver} hears if it was asked for and another call was faster, or the message is not there any
+     * more.
+     */
+    static final String ELSEWHERE = "another request changed this message concurrently";
+
+    /**
+     * A message that must not be delivered again.
+     *
+     * @param refusing where it may not go back to
+     * @param whenOver gets the reason if the message stays where it is, or an empty text if it was moved
+     */
+    public record Dead(
+            Room room,
+            QueueRef queue,
+            long offset,
+            Lease lease,
+            String reason,
+            Way way,
+            Refusing refusing,
+            Consumer<String> whenOver) {
+
+        /** One that does not go back. */
+        public Dead(
+                Room room,
+                QueueRef queue,
+                long offset,
+                Lease lease,
+                String reason,
+                Way way,
+                Consumer<String> whenOver) {
+            this(room, queue, offset, lease, reason, way, Refusing.NONE, whenOver);
+        }
+    }
+
+    private final Leases leases;
+    private final Duration retention;
+    private final Deque<Dead> waiting = new ArrayDeque<>();
+    private int underWay;
+    private long loggedNanos;
+
+    public DeadLetters(Leases leases, Duration retention) {
+        this.leases = leases;
+        this.retention = retention;
+        this.loggedNanos = leases.loop().nanoTime() - LOG_NANOS;
+    }
+
+    Leases leases() {
+        return leases;
+    }
+
+    public void add(Dead dead) {
+        waiting.addLast(dead);
+        leases.loop().execute(this::begin);
+    }
+
+    private void begin() {
+        while (underWay < UNDER_WAY_MAX && !waiting.isEmpty()) {
+            Dead next = waiting.removeFirst();
+            if (next.room.closed()) {
+                next.whenOver.accept(NOT_LEADING);
+                continue; // The next leader finds it, or this one in its next term.
+            }
+            underWay++;
+            // What the entry says of the lease must be what the log says by then.
+            leases.proposer().answer(outcome -> {
+                if (outcome.isDone()) {
+                    leases.workers().execute(() -> move(next));
+                } else {
+                    over(next, outcome.isLater() ? "the log accepts no entries now" : "the leader changed");
+                }
+            });
+        }
+    }
+
+    /** @param problem why the message could not be moved; empty if it was */
+    private void over(Dead dead, String problem) {
+        underWay--;
+        if (dead.way != Way.THERE || problem.isEmpty() || dead.room.closed()) {
+            dead.whenOver.accept(problem);
+        } else {
+            long nowNanos = leases.loop().nanoTime();
+            if (nowNanos - loggedNanos >= LOG_NANOS) {
+                loggedNanos = nowNanos;
+                log.warn(
+                        "cannot move a message to the dead-letter queue, retrying group={} topicId={} queueId={}"
+                                + " offset={} reason={}",
+                        dead.queue.group(),
+                        dead.queue.topicId(),
+                        dead.queue.queueId(),
+                        dead.offset,
+                        problem);
+            }
+            leases.loop().at(nowNanos + RETRY_NANOS, () -> add(dead));
+        }
+        begin();
+    }
+
+    private void overOnLoop(Dead dead, String problem) {
+        leases.loop().execute(() -> over(dead, problem));
+    }
+
+    // ---- on workers ----
+
+    private void move(Dead dead) {
+        if (dead.way.isRedrive()) {
+            load(dead, Optional.empty());
+            return;
+        }
+        String name = ResourceNames.DEAD_LETTER_PREFIX + dead.queue.group();
+        Optional<TopicView> letters = leases.topics().topic(name);
+        if (letters.isEmpty()) {
+            createAndMove(dead, name);
+            return;
+        }
+        load(dead, letters);
+    }
+
+    private void createAndMove(Dead dead, String name) {
+        CreateTopic creation = new CreateTopic(leases.clock().millis(), name, 1, retention);
+        propose(dead, creation, TopicOutcome.class, outcome -> {
+            if (leases.topics().topic(name).isPresent()) {
+                leases.workers().execute(() -> move(dead));
+            } else {
+                overOnLoop(
+                        dead,
+                        "topic " + name
+                                + " cannot be created: the broker group has reached its maximum number of queues");
+            }
+        });
+    }
+
+    /** @param letters where it goes, if it does not say that itself */
+    private void load(Dead dead, Optional<TopicView> letters) {
+        CompletableFuture<Void> unused = leases.queueMessages()
+                .read(dead.queue.topicId(), dead.queue.queueId(), dead.offset, 1, 1)
+                .handleAsync(
+                        (messages, failure) -> {
+                            loaded(dead, letters, messages, failure);
+                            return null;
+                        },
+                        leases.workers());
+    }
+
+    private void loaded(
+            Dead dead,
+            Optional<TopicView> letters,
+            @Nullable List<StoredMessage> messages,
+            @Nullable Throwable failure) {
+        if (messages == null) {
+            overOnLoop(dead, String.valueOf(failure));
+            return;
+        }
+        if (messages.isEmpty() || messages.get(0).offset() != dead.offset) {
+            leases.loop().execute(() -> {
+                if (!dead.room.closed()) {
+                    dead.room.subscription.held.lost(
+                            dead.queue.queueId(),
+                            leases.queueMessages().minOffset(dead.queue.topicId(), dead.queue.queueId()));
+                    dead.room.wake();
+                }
+                over(dead, dead.way.isAsked() ? ELSEWHERE : "");
+            });
+            return;
+        }
+        if (!dead.way.isRedrive() && !messages.get(0).isFor(dead.queue.group())) {
+            leases.loop().execute(() -> skip(dead));
+            return;
+        }
+        Release release;
+        try {
+            Message message = Message.parseFrom(messages.get(0).bytes());
+            Optional<TopicView> topic = letters.or(() -> leases.topics().topic(destination(dead, message)));
+            if (topic.isEmpty() && destination(dead, message).equals(ResourceNames.RETRY_PREFIX + owner(dead))) {
+                // The copy of an orderly consumer goes to the dead-letter queue without creating the retry topic.
+                createAndMove(dead, destination(dead, message));
+                return;
+            }
+            if (topic.isEmpty()) {
+                String name = message.getUserPropertiesOrDefault(ORIGIN_TOPIC, "?");
+                overOnLoop(
+                        dead,
+                        "topic " + name
+                                + ", the origin of a dead-letter message, no longer exists: exclude its messages with --where \""
+                                + ORIGIN_TOPIC + " <> '" + name + "'\"");
+                return;
+            }
+            Optional<String> refusal =
+                    dead.way.isRedrive() ? dead.refusing.problem(topic.get().name()) : Optional.empty();
+            if (refusal.isPresent()) {
+                overOnLoop(dead, refusal.get());
+                return;
+            }
+            release = dead.way.isRedrive() ? back(dead, topic.get(), message) : there(dead, topic.get(), message);
+        } catch (InvalidProtocolBufferException e) {
+            overOnLoop(dead, "it cannot be read: " + e.getMessage());
+            return;
+        }
+        propose(
+                dead,
+                release,
+                ReleaseApplier.Outcome.class,
+                outcome -> leases.loop().execute(() -> moved(dead, outcome)));
+    }
+
+    /** A leader can fail after it has leased another group's redriven message and before it has skipped it. */
+    private void skip(Dead dead) {
+        if (!dead.room.closed()) {
+            dead.room.subscription.held.skip(dead.queue.queueId(), dead.offset);
+            dead.room.wake();
+        }
+        over(dead, dead.way.isAsked() ? "the message was redriven to another consumer group; this group skips it" : "");
+    }
+
+    private void moved(Dead dead, ReleaseApplier.Outcome outcome) {
+        if (outcome == ReleaseApplier.Outcome.NO_SUCH_QUEUE) {
+            over(dead, "their topic was deleted meanwhile");
+            return;
+        }
+        if (!dead.room.closed()) {
+            if (outcome == ReleaseApplier.Outcome.DONE) {
+                dead.room.subscription.held.buried(dead.queue.queueId(), dead.offset);
+            } else {
+                dead.room.subscription.held.buried(dead.queue.queueId(), dead.offset, dead.lease.nonce());
+            }
+            dead.room.wake();
+        }
+        over(dead, dead.way.isAsked() && outcome != ReleaseApplier.Outcome.DONE ? ELSEWHERE : "");
+    }
+
+    /** @param applied gets what the command led to, on the applier thread */
+    private <R> void propose(Dead dead, Command command, Class<R> type, Consumer<R> applied) {
+        leases.proposals().propose(command, type, outcome -> {
+            if (outcome instanceof Proposals.Outcome.Done<R> done) {
+                applied.accept(done.result());
+            } else {
+                overOnLoop(dead, outcome.toString());
+            }
+        });
+    }
+
+    /** The consumer group whose dead-letter message is redriven. */
+    private static String owner(Dead dead) {
+        return dead.queue.group().substring(ResourceNames.REDRIVE_PREFIX.length());
+    }
+
+    private static String destination(Dead dead, Message letter) {
+        return Redrive.destination(owner(dead), letter);
+    }
+
+    /** As it was before it became a letter, with the number of its returns. */
+    private Release back(Dead dead, TopicView origin, Message letter) {
+        Message.Builder message = Redrive.counted(letter);
+        LetterProperties.OF_LETTERS_ALONE.forEach(message::removeUserProperties);
+        message.getTopicBuilder().setName(origin.name());
+        message.getSystemPropertiesBuilder().clearDeadLetterQueue();
+        String queue = letter.getUserPropertiesOrDefault(ORIGIN_QUEUE, "0");
+        // Consumers read only queue 0 of a retry topic.
+        int queueId =
+                queue.matches("\\d{1,9}") && !ResourceNames.isRetries(origin.name()) ? Integer.parseInt(queue) : 0;
+        return release(dead, origin, Math.min(queueId, origin.queueCount() - 1), message.build());
+    }
+
+    private Release there(Dead dead, TopicView letters, Message original) {
+        String id = original.getSystemProperties().getMessageId();
+        // Its producer may call it otherwise.
+        String topic = leases.topics()
+                .topic(dead.queue.topicId())
+                .map(TopicView::name)
+                .orElseGet(() -> original.getTopic().getName());
+        Message.Builder letter = original.toBuilder()
+                .putUserProperties(REASON, dead.reason)
+                .putUserProperties(ATTEMPTS, Integer.toString(dead.lease.attempt()))
+                .putUserProperties(ORIGIN_TOPIC, topic)
+                .putUserProperties(ORIGIN_MESSAGE_ID, id)
+                .putUserProperties(ORIGIN_QUEUE, Integer.toString(dead.queue.queueId()))
+                .putUserProperties(ORIGIN_OFFSET, Long.toString(dead.offset))
+                .removeUserProperties(LetterProperties.RETRY_TOPIC);
+        String failure = dead.lease.failure();
+        if (failure.isEmpty()) {
+            // It may be the copy of an earlier letter.
+            letter.removeUserProperties(FAILURE).removeUserProperties(FAILURE_KIND);
+        } else {
+            letter.putUserProperties(FAILURE, failure).putUserProperties(FAILURE_KIND, FailureText.kind(failure));
+        }
+        letter.getTopicBuilder().setName(letters.name());
+        letter.getSystemPropertiesBuilder()
+                .setDeadLetterQueue(DeadLetterQueue.newBuilder().setTopic(topic).setMessageId(id));
+        return release(dead, letters, 0, letter.build());
+    }
+
+    private Release release(Dead dead, TopicView to, int queueId, Message message) {
+        ByteString bytes = message.toByteString();
+        String tag = message.getSystemProperties().getTag();
+        long nowMillis = leases.clock().millis();
+        PublishBatch batch = new PublishBatch.Builder(
+                        to.topicId(), queueId, nowMillis, ClientHash.NONE, 1, bytes.size())
+                .add(bytes.asReadOnlyByteBuffer(), 0, bytes.size(), tag.isEmpty() ? 0 : BytesHash.ofTag(tag))
+                .build();
+        Release.Settled source = new Release.Settled(
+                dead.queue.group(), dead.queue.topicId(), dead.queue.queueId(), dead.offset, dead.lease.nonce());
+        if (dead.way == Way.BACK_TO_GROUP) {
+            return new Release(nowMillis, new Release.RedriveToGroup(owner(dead), source), batch);
+        }
+        return new Release(nowMillis, source, batch);
+    }
+}

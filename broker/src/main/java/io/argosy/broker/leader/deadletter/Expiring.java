@@ -1,0 +1,235 @@
+package io.argosy.broker.leader.deadletter;
+
+import io.argosy.broker.leader.leases.EventLoop;
+import io.argosy.broker.leader.leases.Leases;
+import io.argosy.broker.leader.leases.LiveTerm;
+import io.argosy.broker.leader.leases.LiveTerm.Room;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.group.QueueRef;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.name.ResourceNames;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Moves messages to the dead letters before a trim deletes them: those that a group has had at least once and did not
+ * acknowledge. One group in one topic after the other; a message that is not moved in time is deleted. On the loop.
+ *
+ * <p>Groups whose consumers are gone are the ones that lose most: what is known of them is read for this, and forgotten
+ * again. A pause stops deliveries and no deletion, so paused groups are served as well.
+ */
+public final class Expiring {
+
+    private static final Logger log = LoggerFactory.getLogger(Expiring.class);
+
+    static final String REASON = "expired";
+
+    /** In one trim. */
+    static final int MOVES_MAX = 10_000;
+
+    /** The log fills up meanwhile, from 75 % of its limit on. */
+    static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** Their leases go to the log in one entry. */
+    private static final int AT_ONCE = 64;
+
+    /** Of one group in one topic: if its topic of letters cannot be created, the rest fails as well. */
+    private static final int FAILURES_MAX = 10;
+
+    /** The second look is for messages that a consumer got, or kept for longer, during the first one. */
+    private static final int LOOKS = 2;
+
+    private static final long RESERVED_MILLIS = 60_000;
+
+    private record Place(int queueId, long offset) {}
+
+    private final Leases leases;
+    private final DeadLetters deadLetters;
+    private final BooleanSupplier full;
+    private final Runnable then;
+    private final Deque<Map.Entry<LiveTerm.Key, Map<Integer, Long>>> groups = new ArrayDeque<>();
+    private boolean over;
+    private int begun;
+
+    private Expiring(DeadLetters deadLetters, Map<QueueRef, Long> deleted, BooleanSupplier full, Runnable then) {
+        this.deadLetters = deadLetters;
+        this.leases = deadLetters.leases();
+        this.full = full;
+        this.then = then;
+        Map<LiveTerm.Key, Map<Integer, Long>> byGroup = new HashMap<>();
+        deleted.forEach((queue, stays) -> byGroup.computeIfAbsent(
+                        new LiveTerm.Key(queue.group(), queue.topicId()), key -> new HashMap<>())
+                .put(queue.queueId(), stays));
+        groups.addAll(byGroup.entrySet());
+    }
+
+    /** Any thread. */
+    public static void begin(
+            DeadLetters deadLetters, Map<QueueRef, Long> deleted, BooleanSupplier full, Runnable then) {
+        Leases leases = deadLetters.leases();
+        Expiring expiring = new Expiring(deadLetters, deleted, full, then);
+        leases.loop().execute(() -> {
+            EventLoop.Timer timeout = leases.loop().at(leases.loop().nanoTime() + PATIENCE_NANOS, expiring::outOfTime);
+            expiring.next(timeout);
+        });
+    }
+
+    private void outOfTime() {
+        log.warn("log trimming no longer waits for messages to move to the dead-letter queue begun={}", begun);
+        end(() -> {});
+    }
+
+    private void end(EventLoop.Timer timeout) {
+        if (!over) {
+            over = true;
+            timeout.cancel();
+            then.run();
+        }
+    }
+
+    private boolean goesOn() {
+        return !over && begun < MOVES_MAX && !full.getAsBoolean();
+    }
+
+    private void next(EventLoop.Timer timeout) {
+        leases.term().whenLeading(() -> nextGroup(timeout), () -> end(timeout));
+    }
+
+    private void nextGroup(EventLoop.Timer timeout) {
+        if (groups.isEmpty() || !goesOn()) {
+            end(timeout);
+            return;
+        }
+        Map.Entry<LiveTerm.Key, Map<Integer, Long>> group = groups.removeFirst();
+        LiveTerm.Key key = group.getKey();
+        Runnable whenOver = () -> leases.loop().execute(() -> next(timeout));
+        // A letter that is deleted was kept for its time.
+        Optional<TopicView> topic = leases.topics()
+                .topic(key.topicId())
+                .filter(known -> !known.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX));
+        if (topic.isEmpty()) {
+            whenOver.run();
+            return;
+        }
+        boolean known = leases.term().knows(key);
+        leases.term()
+                .enter(
+                        key.group(),
+                        topic.get(),
+                        room -> new Moves(room, topic.get(), group.getValue(), known, whenOver).go(),
+                        whenOver);
+    }
+
+    /** Those of one group in one topic. */
+    private final class Moves {
+
+        private final Room room;
+        private final TopicView topic;
+        private final boolean known;
+        private final Map<Integer, Long> deleted;
+        private final Runnable whenOver;
+        private final Deque<Place> left = new ArrayDeque<>();
+        private int looks;
+        private int underWay;
+        private int moved;
+        private int failed;
+        private String problem = "";
+
+        /** @param known the group had asked for messages before */
+        Moves(Room room, TopicView topic, Map<Integer, Long> deleted, boolean known, Runnable whenOver) {
+            this.room = room;
+            this.topic = topic;
+            this.known = known;
+            this.deleted = deleted;
+            this.whenOver = whenOver;
+        }
+
+        private void look() {
+            looks++;
+            room.subscription.held.expire(leases.clock().millis());
+            deleted.forEach((queueId, stays) -> room.subscription
+                    .held
+                    .attempted(queueId, stays)
+                    .forEach(offset -> left.addLast(new Place(queueId, offset))));
+        }
+
+        private boolean goesOn() {
+            return !room.closed() && failed < FAILURES_MAX && Expiring.this.goesOn();
+        }
+
+        void go() {
+            if (underWay > 0) {
+                return;
+            }
+            if (left.isEmpty() && looks < LOOKS && goesOn()) {
+                look();
+            }
+            while (underWay < AT_ONCE && !left.isEmpty() && goesOn()) {
+                move(left.removeFirst());
+            }
+            if (underWay == 0) {
+                end();
+            }
+        }
+
+        private void move(Place place) {
+            Optional<Lease> lease = room.subscription.held.reserve(
+                    place.queueId, place.offset, leases.clock().millis() + RESERVED_MILLIS);
+            if (lease.isPresent()) {
+                begun++;
+                underWay++;
+                QueueRef queue = new QueueRef(room.key.group(), room.key.topicId(), place.queueId);
+                deadLetters.add(new DeadLetters.Dead(
+                        room,
+                        queue,
+                        place.offset,
+                        lease.get(),
+                        REASON,
+                        DeadLetters.Way.THERE_AT_ONCE,
+                        this::oneIsOver));
+            }
+        }
+
+        private void oneIsOver(String failure) {
+            underWay--;
+            if (failure.isEmpty()) {
+                moved++;
+            } else {
+                failed++;
+                problem = failure;
+            }
+            go();
+        }
+
+        private void end() {
+            if (moved > 0) {
+                log.info(
+                        "moved old messages to the dead-letter queue before deletion group={} topic={} messages={}",
+                        room.key.group(),
+                        topic.name(),
+                        moved);
+            }
+            if (failed > 0) {
+                log.warn(
+                        "deleting old messages that could not be moved to the dead-letter queue group={} topic={}"
+                                + " reason={}",
+                        room.key.group(),
+                        topic.name(),
+                        problem);
+            }
+            boolean inUse = !room.waiters.isEmpty()
+                    || room.subscription.held.nextExpiryMillis().isPresent();
+            if (!known && !inUse && !room.closed()) {
+                leases.term().reopen(room.key);
+            }
+            whenOver.run();
+        }
+    }
+}

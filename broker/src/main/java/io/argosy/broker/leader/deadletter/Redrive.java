@@ -1,0 +1,243 @@
+package io.argosy.broker.leader.deadletter;
+
+import static io.argosy.wire.name.LetterProperties.RETURNS;
+
+import io.argosy.broker.leader.deadletter.DeadLetterCalls.Letter;
+import io.argosy.broker.leader.deadletter.DeadLetterCalls.Page;
+import io.argosy.broker.leader.deadletter.DeadLetterCalls.RedriveOptions;
+import io.argosy.broker.leader.deadletter.DeadLetterCalls.Redriven;
+import io.argosy.broker.leader.leases.Leases;
+import io.argosy.broker.leader.leases.LiveTerm.Room;
+import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.group.QueueRef;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v2.Message;
+import io.argosy.server.remoting.RetryCounts;
+import io.argosy.wire.name.LetterProperties;
+import io.argosy.wire.name.ResourceNames;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Sends dead letters back to the topics that they came from. A consumer group of its own remembers which have gone: one
+ * entry adds the message there and acknowledges the letter, so that each goes once, however often this is broken off.
+ * On the loop.
+ *
+ * <p>Letters of one message group go one after the other, and after one that cannot go the rest of its group stays as
+ * well.
+ */
+public final class Redrive {
+
+    private static final long LEASE_MILLIS = 60_000;
+
+    private static final Comparator<Letter> BY_ORIGIN = Comparator.comparing(Letter::originTopic)
+            .thenComparing(Letter::originQueue)
+            .thenComparing(Letter::originOffset);
+
+    private final Leases leases;
+    private final DeadLetters deadLetters;
+    private final TopicView topic;
+    private final String group;
+    private final List<Letter> letters;
+    private final RedriveOptions options;
+    private final Consumer<Redriven> answer;
+
+    private Optional<Room> room = Optional.empty();
+    private int left;
+    private int moved;
+    private String problem = "";
+
+    private Redrive(
+            DeadLetters deadLetters,
+            TopicView topic,
+            String group,
+            List<Letter> letters,
+            RedriveOptions options,
+            Consumer<Redriven> answer) {
+        this.options = options;
+        this.deadLetters = deadLetters;
+        this.leases = deadLetters.leases();
+        this.topic = topic;
+        this.group = group;
+        this.letters = letters;
+        this.left = letters.size();
+        this.answer = answer;
+    }
+
+    /** Any thread. */
+    public static void begin(
+            DeadLetters deadLetters,
+            String group,
+            List<Letter> letters,
+            RedriveOptions options,
+            Consumer<Redriven> answer) {
+        Leases leases = deadLetters.leases();
+        Optional<TopicView> topic = leases.topics().topic(ResourceNames.DEAD_LETTER_PREFIX + group);
+        if (topic.isEmpty() || letters.isEmpty()) {
+            answer.accept(new Redriven(true, 0, ""));
+            return;
+        }
+        Redrive redrive =
+                new Redrive(deadLetters, topic.get(), ResourceNames.REDRIVE_PREFIX + group, letters, options, answer);
+        leases.loop().execute(() -> leases.term().whenLeading(redrive::enter, redrive::notLeader));
+    }
+
+    /** For callers that do not list the letters first. Any thread. */
+    public static void begin(
+            DeadLetters deadLetters,
+            String group,
+            Filter filter,
+            int max,
+            RedriveOptions options,
+            Consumer<Redriven> answer) {
+        find(deadLetters, group, filter, max, options, new ArrayList<>(), 0, 0, answer);
+    }
+
+    private static void find(
+            DeadLetters deadLetters,
+            String group,
+            Filter filter,
+            int max,
+            RedriveOptions options,
+            List<Letter> found,
+            int queueId,
+            long from,
+            Consumer<Redriven> answer) {
+        LetterList.look(deadLetters.leases(), group, filter, queueId, from, page -> {
+            found.addAll(page.letters());
+            boolean atItsEnd = isAtItsEnd(page, queueId);
+            if (!page.leading()) {
+                answer.accept(Redriven.notLeading());
+            } else if (!page.problem().isEmpty()) {
+                answer.accept(new Redriven(true, 0, page.problem()));
+            } else if (found.size() >= max
+                    || (atItsEnd && queueId + 1 >= page.ends().size())) {
+                found.sort(BY_ORIGIN);
+                begin(deadLetters, group, List.copyOf(found.subList(0, Math.min(max, found.size()))), options, answer);
+            } else {
+                find(
+                        deadLetters,
+                        group,
+                        filter,
+                        max,
+                        options,
+                        found,
+                        atItsEnd ? queueId + 1 : queueId,
+                        atItsEnd ? 0 : page.next(),
+                        answer);
+            }
+        });
+    }
+
+    /**
+     * The topic that a redrive writes to: the one that the broker read the message from, never one that a client has
+     * named. Empty text if the message is not a dead-letter message.
+     *
+     * @param group that owns the dead-letter queue
+     */
+    static String destination(String group, Message letter) {
+        String retries = ResourceNames.RETRY_PREFIX + group;
+        return retries.equals(letter.getUserPropertiesOrDefault(LetterProperties.RETRY_TOPIC, ""))
+                ? retries
+                : letter.getUserPropertiesOrDefault(LetterProperties.ORIGIN_TOPIC, "");
+    }
+
+    /** The message to redrive, with all its attempts. A redrive count that is not a number is treated as 0. */
+    static Message.Builder counted(Message letter) {
+        String before = letter.getUserPropertiesOrDefault(RETURNS, "0");
+        int returns = before.matches("\\d{1,9}") ? Integer.parseInt(before) : 0;
+        return RetryCounts.reset(letter).toBuilder().putUserProperties(RETURNS, Integer.toString(returns + 1));
+    }
+
+    private static boolean isAtItsEnd(Page page, int queueId) {
+        return queueId >= page.ends().size() || page.next() >= page.ends().get(queueId);
+    }
+
+    private void enter() {
+        leases.term().mention(group);
+        leases.term().enter(group, topic, this::entered, this::notLeader);
+    }
+
+    private void notLeader() {
+        answer.accept(Redriven.notLeading());
+    }
+
+    private void entered(Room opened) {
+        room = Optional.of(opened);
+        opened.subscription.held.expire(leases.clock().millis());
+        Map<String, Deque<Letter>> byGroup = new HashMap<>();
+        Collection<Deque<Letter>> lanes = new ArrayList<>();
+        for (Letter letter : letters) {
+            Deque<Letter> lane = letter.messageGroup().isEmpty()
+                    ? new ArrayDeque<>()
+                    : byGroup.computeIfAbsent(letter.messageGroup(), first -> new ArrayDeque<>());
+            if (lane.isEmpty()) {
+                lanes.add(lane);
+            }
+            lane.addLast(letter);
+        }
+        lanes.forEach(this::next);
+        opened.wake();
+    }
+
+    /** Sends the next letter of a message group that has not gone yet. */
+    private void next(Deque<Letter> lane) {
+        while (!lane.isEmpty()) {
+            Letter letter = lane.removeFirst();
+            Optional<Lease> lease = lease(letter);
+            if (lease.isPresent()) {
+                deadLetters.add(new DeadLetters.Dead(
+                        room.orElseThrow(),
+                        new QueueRef(group, topic.topicId(), letter.queueId()),
+                        letter.offset(),
+                        lease.get(),
+                        "",
+                        options.onlyThisGroup() ? DeadLetters.Way.BACK_TO_GROUP : DeadLetters.Way.BACK,
+                        options.refusing(),
+                        failure -> oneIsOver(lane, failure)));
+                return;
+            }
+            left--;
+        }
+        if (left == 0) {
+            answer.accept(new Redriven(!room.orElseThrow().closed(), moved, problem));
+        }
+    }
+
+    private Optional<Lease> lease(Letter letter) {
+        Room opened = room.orElseThrow();
+        boolean exists = !opened.closed()
+                && letter.queueId() >= 0
+                && letter.queueId() < topic.queueCount()
+                && letter.offset() >= 0
+                && letter.offset() < leases.queueMessages().maxOffset(topic.topicId(), letter.queueId());
+        return exists
+                ? opened.subscription.held.takeAway(
+                        letter.queueId(),
+                        letter.offset(),
+                        leases.clock().millis() + LEASE_MILLIS,
+                        leases.term().nextNonce())
+                : Optional.empty();
+    }
+
+    private void oneIsOver(Deque<Letter> lane, String failure) {
+        left--;
+        if (failure.isEmpty()) {
+            moved++;
+        } else if (!failure.equals(DeadLetters.ELSEWHERE)) {
+            problem = failure;
+            left -= lane.size();
+            lane.clear();
+        }
+        next(lane);
+    }
+}

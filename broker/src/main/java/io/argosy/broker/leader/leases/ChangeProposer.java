@@ -1,0 +1,254 @@
+package io.argosy.broker.leader.leases;
+
+import io.argosy.broker.leader.core.Proposals;
+import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.state.group.ConsumeCommand;
+import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.QueueRef;
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Turns many changes into few entries: while one entry is in flight, the next one collects. So entries reach the log in
+ * the order in which the leader decided, and a thousand acknowledgements cost one. On the loop only.
+ *
+ * <p>A log that is busy is asked again with the same entry: what the leader decided stays decided as long as it leads,
+ * and nothing has to be taken back. Callers that wait are told after a while.
+ */
+public final class ChangeProposer {
+
+    private static final Outcome<?> DONE = new Outcome.Done<>(true);
+    public static final Outcome<?> NOT_LEADER = new Outcome.NotLeader<>(Optional.empty());
+
+    /** About 100 bytes each at most: an entry stays far below its limit. */
+    private static final int CHANGES_PER_ENTRY = 20_000;
+
+    /** A change with a failure counts as so many: its text may have 900 bytes. */
+    private static final int FAILURE_WEIGHT = 10;
+
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    private final Proposals proposals;
+    private final EventLoop loop;
+    private final InstantSource clock;
+
+    private List<QueueChange> pending = new ArrayList<>();
+    private Set<String> pendingGroups = new LinkedHashSet<>();
+    private List<Consumer<Outcome<?>>> pendingAnswers = new ArrayList<>();
+    private Optional<InFlight> inFlight = Optional.empty();
+    private Optional<EventLoop.Timer> delay = Optional.empty();
+    private boolean urgent;
+    private Optional<Runnable> whenIdle = Optional.empty();
+    private Runnable onLost = () -> {};
+
+    public ChangeProposer(Proposals proposals, EventLoop loop, InstantSource clock) {
+        this.proposals = proposals;
+        this.loop = loop;
+        this.clock = clock;
+    }
+
+    /** Called when an entry may be lost: what the leader knows ahead of the log is then not what the log will say. */
+    public void onLost(Runnable listener) {
+        onLost = listener;
+    }
+
+    /** Replicates within the hand-out delay, or with whatever goes sooner. */
+    public void later(QueueRef queue, ProgressChange change) {
+        add(queue, change);
+        startDelay();
+    }
+
+    void createGroup(String group) {
+        pendingGroups.add(group);
+        startDelay();
+    }
+
+    /** Replicates with the next entry. */
+    public void now(QueueRef queue, ProgressChange change) {
+        add(queue, change);
+        urgent = true;
+    }
+
+    private void add(QueueRef queue, ProgressChange change) {
+        int last = pending.size() - 1;
+        Optional<ProgressChange> joined = last >= 0 && pending.get(last).queue().equals(queue)
+                ? pending.get(last).change().with(change)
+                : Optional.empty();
+        joined.ifPresentOrElse(
+                both -> pending.set(last, new QueueChange(queue, both)),
+                () -> pending.add(new QueueChange(queue, change)));
+    }
+
+    /**
+     * Answers when everything that was given so far is committed; at once if it is. After {@link Outcome.Later} the
+     * changes are still proposed: they take effect if this leader stays.
+     */
+    public void answer(Consumer<Outcome<?>> listener) {
+        if (pending.isEmpty() && pendingGroups.isEmpty()) {
+            if (inFlight.isPresent()) {
+                inFlight.get().answers.add(listener);
+            } else {
+                listener.accept(DONE);
+            }
+            return;
+        }
+        urgent = true;
+        pendingAnswers.add(listener);
+    }
+
+    /** For calls that come while it is {@link #overloaded}. */
+    public static Refusal refusal() {
+        return Refusal.later("too many changes are waiting to be replicated");
+    }
+
+    public boolean overloaded() {
+        return pending.size() >= ConsumeConfig.PENDING_MAX;
+    }
+
+    /** At the end of the loop's turn. */
+    public void flush() {
+        if (urgent && inFlight.isEmpty()) {
+            propose();
+        }
+    }
+
+    /** This replica does not lead any more: what was not proposed never will be. */
+    void abandon() {
+        List<Consumer<Outcome<?>>> answers = pendingAnswers;
+        pending = new ArrayList<>();
+        pendingGroups = new LinkedHashSet<>();
+        pendingAnswers = new ArrayList<>();
+        urgent = false;
+        delay.ifPresent(EventLoop.Timer::cancel);
+        delay = Optional.empty();
+        inFlight.ifPresent(entry -> entry.abandoned = true);
+        answers.forEach(answer -> answer.accept(NOT_LEADER));
+    }
+
+    /** Runs the action once no entry is in flight: what this replica proposed as an earlier leader is decided. */
+    void whenIdle(Runnable action) {
+        if (inFlight.isEmpty()) {
+            action.run();
+        } else {
+            whenIdle = Optional.of(action);
+        }
+    }
+
+    private void startDelay() {
+        if (delay.isEmpty()) {
+            delay = Optional.of(loop.at(loop.nanoTime() + ConsumeConfig.HAND_OUT_DELAY.toNanos(), () -> {
+                delay = Optional.empty();
+                urgent = true;
+            }));
+        }
+    }
+
+    private void propose() {
+        delay.ifPresent(EventLoop.Timer::cancel);
+        delay = Optional.empty();
+        urgent = false;
+        List<QueueChange> changes = pending;
+        pending = new ArrayList<>();
+        int fitting = fitting(changes);
+        if (fitting < changes.size()) {
+            int end = endOfEntry(changes, fitting);
+            pending.addAll(changes.subList(end, changes.size()));
+            changes = changes.subList(0, end);
+            urgent = true;
+        }
+        ConsumeCommand command = new ConsumeCommand(clock.millis(), List.copyOf(pendingGroups), changes);
+        pendingGroups = new LinkedHashSet<>();
+        // Answers belong to the entry that holds the last of their changes.
+        List<Consumer<Outcome<?>>> answers = pending.isEmpty() ? pendingAnswers : new ArrayList<>();
+        if (pending.isEmpty()) {
+            pendingAnswers = new ArrayList<>();
+        }
+        InFlight entry = new InFlight(command.encode(), answers, loop.nanoTime());
+        inFlight = Optional.of(entry);
+        send(entry);
+    }
+
+    /** How many of them one entry has room for. */
+    private static int fitting(List<QueueChange> changes) {
+        int count = 0;
+        for (int weight = 0; weight < CHANGES_PER_ENTRY && count < changes.size(); count++) {
+            boolean hasText = changes.get(count).change() instanceof ProgressChange.Leased leased
+                    && !leased.lease().failure().isEmpty();
+            weight += hasText ? FAILURE_WEIGHT : 1;
+        }
+        return count;
+    }
+
+    /** What follows a seek in its queue belongs to it: a new leader must find all of it or nothing. */
+    private static int endOfEntry(List<QueueChange> changes, int fitting) {
+        QueueRef queue = changes.get(fitting).queue();
+        for (int i = fitting; i > 0 && changes.get(i).queue().equals(queue); i--) {
+            if (changes.get(i).change() instanceof ProgressChange.Sought) {
+                return i;
+            }
+        }
+        return fitting;
+    }
+
+    private void send(InFlight entry) {
+        proposals.propose(entry.payload, Object.class, outcome -> loop.execute(() -> decided(entry, outcome)));
+    }
+
+    private void decided(InFlight entry, Outcome<?> outcome) {
+        if (outcome.isLater() && !entry.abandoned) {
+            loop.at(loop.nanoTime() + RETRY_NANOS, () -> retry(entry, outcome));
+            return;
+        }
+        inFlight = Optional.empty();
+        entry.finish(outcome.isLater() ? NOT_LEADER : outcome);
+        if (!entry.abandoned && !outcome.isDone()) {
+            onLost.run();
+        }
+        Optional<Runnable> waiting = whenIdle;
+        whenIdle = Optional.empty();
+        waiting.ifPresent(Runnable::run);
+    }
+
+    private void retry(InFlight entry, Outcome<?> later) {
+        if (entry.abandoned) {
+            decided(entry, NOT_LEADER);
+            return;
+        }
+        if (loop.nanoTime() - entry.sinceNanos > ConsumeConfig.BUSY_PATIENCE.toNanos()) {
+            entry.finish(later);
+            List<Consumer<Outcome<?>>> answers = pendingAnswers;
+            pendingAnswers = new ArrayList<>();
+            answers.forEach(answer -> answer.accept(later));
+        }
+        send(entry);
+    }
+
+    private static final class InFlight {
+
+        private final ByteBuffer payload;
+        private List<Consumer<Outcome<?>>> answers;
+        private final long sinceNanos;
+        private boolean abandoned;
+
+        InFlight(ByteBuffer payload, List<Consumer<Outcome<?>>> answers, long sinceNanos) {
+            this.payload = payload;
+            this.answers = answers;
+            this.sinceNanos = sinceNanos;
+        }
+
+        void finish(Outcome<?> outcome) {
+            List<Consumer<Outcome<?>>> told = answers;
+            answers = new ArrayList<>();
+            told.forEach(answer -> answer.accept(outcome));
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package io.argosy.broker.leader.leases;
+
+import io.argosy.broker.leader.core.WorkingMemory;
+import io.argosy.broker.state.group.Lease;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/** {@link HeldMessages} by the end of their time, by the request that they answered, and by client. On the loop. */
+final class HeldIndex {
+
+    private static final Comparator<Delivery> BY_TIME = Comparator.comparingLong(
+                    (Delivery delivery) -> delivery.lease.visibleAtMillis())
+            .thenComparingInt(delivery -> delivery.queue.ref.queueId())
+            .thenComparingLong(delivery -> delivery.offset);
+
+    /** Of heap for a text beside its characters. */
+    private static final int TEXT_BYTES = 48;
+
+    private final Share memory;
+    private final Share failures;
+    /** Those that are out. */
+    private final NavigableSet<Delivery> inTheirTime = new TreeSet<>(BY_TIME);
+
+    private final Map<Long, Set<Delivery>> byAttempt = new HashMap<>();
+    private final Map<String, Integer> autoRenewing = new HashMap<>();
+    private int count;
+
+    HeldIndex(WorkingMemory memory) {
+        this.memory = new Share(memory.of(WorkingMemory.Use.HELD_MESSAGES));
+        this.failures = new Share(memory.of(WorkingMemory.Use.FAILURE_TEXTS));
+    }
+
+    void add(Delivery delivery) {
+        Lease lease = delivery.lease;
+        count++;
+        memory.take(HeldMessages.BYTES);
+        failures.take(failureBytes(lease));
+        inTheirTime.add(delivery);
+        if (lease.attemptKey() != 0) {
+            byAttempt
+                    .computeIfAbsent(lease.attemptKey(), key -> new TreeSet<>(BY_TIME))
+                    .add(delivery);
+        }
+        if (lease.autoRenew()) {
+            autoRenewing.merge(lease.clientId(), 1, Integer::sum);
+        }
+    }
+
+    /** Before its lease changes. */
+    void remove(Delivery delivery) {
+        Lease lease = delivery.lease;
+        count--;
+        memory.giveBack(HeldMessages.BYTES);
+        failures.giveBack(failureBytes(lease));
+        inTheirTime.remove(delivery);
+        if (lease.attemptKey() != 0) {
+            byAttempt.computeIfPresent(lease.attemptKey(), (key, known) -> {
+                known.remove(delivery);
+                return known.isEmpty() ? null : known;
+            });
+        }
+        if (lease.autoRenew()) {
+            autoRenewing.computeIfPresent(lease.clientId(), (client, before) -> before == 1 ? null : before - 1);
+        }
+    }
+
+    /** Here, and in what is applied; most texts have one byte for a character. */
+    private static int failureBytes(Lease lease) {
+        return lease.failure().isEmpty() ? 0 : 2 * (TEXT_BYTES + lease.failure().length());
+    }
+
+    /** Its time is over; it stays held, as the memory of the attempt. */
+    void over(Delivery delivery) {
+        inTheirTime.remove(delivery);
+    }
+
+    /** The next one whose time is over by now. */
+    Optional<Delivery> firstOver(long nowMillis) {
+        return inTheirTime.isEmpty() || inTheirTime.first().lease.visibleAtMillis() > nowMillis
+                ? Optional.empty()
+                : Optional.of(inTheirTime.first());
+    }
+
+    OptionalLong nextExpiryMillis() {
+        return inTheirTime.isEmpty()
+                ? OptionalLong.empty()
+                : OptionalLong.of(inTheirTime.first().lease.visibleAtMillis());
+    }
+
+    /** What the request got that came with the key. */
+    List<Delivery> ofAttempt(long attemptKey) {
+        return List.copyOf(byAttempt.getOrDefault(attemptKey, Set.of()));
+    }
+
+    /** Those whose time is not over that the caller chooses; it may change them then. */
+    List<Delivery> inTheirTime(Predicate<Delivery> chosen) {
+        return inTheirTime.stream().filter(chosen).toList();
+    }
+
+    /** Clients that hold messages for as long as they live. */
+    Set<String> autoRenewingClients() {
+        return new LinkedHashSet<>(autoRenewing.keySet());
+    }
+
+    boolean hasAutoRenewing(String clientId) {
+        return autoRenewing.containsKey(clientId);
+    }
+
+    int count() {
+        return count;
+    }
+
+    void chargeTo(String user) {
+        memory.chargeTo(user);
+        failures.chargeTo(user);
+    }
+
+    /** Returns whether the memory for in-flight messages, or the user's share of it, is exhausted. */
+    boolean isFull() {
+        return memory.isFull();
+    }
+
+    boolean hasRoomForFailures() {
+        return !failures.isFull();
+    }
+
+    void close() {
+        memory.close();
+        failures.close();
+    }
+}

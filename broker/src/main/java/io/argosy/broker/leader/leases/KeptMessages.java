@@ -1,0 +1,161 @@
+package io.argosy.broker.leader.leases;
+
+import io.argosy.broker.state.command.KeptFilter;
+import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.group.GroupViews.QueueView;
+import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.broker.state.group.QueueRef;
+import io.argosy.broker.state.topic.TopicView;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Counts for operators what waits for filters that no consumer has now, by what is applied here. One thread at a time.
+ */
+public final class KeptMessages {
+
+    private static final Logger log = LoggerFactory.getLogger(KeptMessages.class);
+
+    /** Of one filter: then there are more. */
+    private static final int COUNTED_MAX = 10_000;
+
+    /** For one question, of all filters together; each reads some megabytes at most. */
+    private static final int LOOKS_MAX = 64;
+
+    private static final int ENOUGH = 1024;
+    private static final long BYTES_MAX = 4 << 20;
+
+    /** One filter in one topic, with the queues that are left. */
+    private static final class Count {
+        final TopicView topic;
+        final KeptFilter kept;
+        final Filter filter;
+        final Deque<Integer> queues = new ArrayDeque<>();
+        long from;
+        long messages;
+        boolean more;
+
+        Count(TopicView topic, KeptFilter kept, Filter filter) {
+            this.topic = topic;
+            this.kept = kept;
+            this.filter = filter;
+        }
+    }
+
+    private final Leases leases;
+    private final String group;
+    private final Consumer<List<AbsentFilter>> answer;
+    private final List<Count> counts = new ArrayList<>();
+    private int looksLeft = LOOKS_MAX;
+
+    private KeptMessages(Leases leases, String group, Consumer<List<AbsentFilter>> answer) {
+        this.leases = leases;
+        this.group = group;
+        this.answer = answer;
+    }
+
+    /** Any thread; answers at once if there is no such filter. */
+    public static void count(Leases leases, String group, Consumer<List<AbsentFilter>> answer) {
+        KeptMessages kept = new KeptMessages(leases, group, answer);
+        for (TopicView topic : leases.topics().all()) {
+            kept.counts.addAll(find(leases, group, topic));
+        }
+        if (kept.counts.isEmpty()) {
+            answer.accept(List.of());
+        } else {
+            leases.workers().execute(() -> kept.goOn(0));
+        }
+    }
+
+    /**
+     * How many such filters the group has in the topic; none while it is not known what its consumers have, as after a
+     * change of leader. Reads no message; any thread.
+     */
+    public static int filters(Leases leases, String group, TopicView topic) {
+        int found = find(leases, group, topic).size();
+        return found > 0 && leases.liveness().filters(group, topic.name()).isPresent() ? found : 0;
+    }
+
+    private static List<Count> find(Leases leases, String group, TopicView topic) {
+        List<Count> counts = new ArrayList<>();
+        List<KeptFilter> stored = leases.applied().keptFilters(group, topic.topicId());
+        if (stored.isEmpty()) {
+            return counts;
+        }
+        Set<Filter> present = leases.liveness().filters(group, topic.name()).orElse(Set.of());
+        long keepMillis = leases.policies().keepFilters(group).toMillis();
+        long nowMillis = leases.clock().millis();
+        for (KeptFilter kept : stored) {
+            AbsentFilters.parse(kept)
+                    .filter(filter -> !present.contains(filter)
+                            && !AbsentFilters.isOver(kept.usedMillis(), nowMillis, keepMillis))
+                    .ifPresent(filter -> {
+                        Count count = new Count(topic, kept, filter);
+                        leases.applied().group(group).stream()
+                                .flatMap(view -> view.queues().stream())
+                                .filter(queue -> queue.topicId() == topic.topicId())
+                                .map(QueueView::queueId)
+                                .forEach(count.queues::add);
+                        counts.add(count);
+                    });
+        }
+        return counts;
+    }
+
+    private void goOn(int at) {
+        if (at == counts.size()) {
+            answer.accept(counts.stream()
+                    .map(count -> new AbsentFilter(count.topic.name(), count.kept, count.messages, count.more))
+                    .toList());
+            return;
+        }
+        Count count = counts.get(at);
+        Integer queueId = count.queues.peekFirst();
+        if (queueId == null) {
+            goOn(at + 1);
+        } else if (looksLeft == 0 || count.messages >= COUNTED_MAX) {
+            count.more = true;
+            goOn(at + 1);
+        } else {
+            looksLeft--;
+            look(at, count, queueId);
+        }
+    }
+
+    private void look(int at, Count count, int queueId) {
+        int topicId = count.topic.topicId();
+        QueueProgress progress =
+                leases.applied().copyOf(new QueueRef(group, topicId, queueId)).orElseGet(QueueProgress::new);
+        long end = leases.queueMessages().maxOffset(topicId, queueId);
+        CompletableFuture<Void> unused = leases.scout()
+                .look(topicId, queueId, count.filter, progress.nextUnacked(count.from), end, ENOUGH, BYTES_MAX)
+                .handle((sight, failure) -> {
+                    if (sight == null) {
+                        log.warn(
+                                "messages cannot be counted now topic={} queueId={}",
+                                count.topic.name(),
+                                queueId,
+                                failure);
+                        count.more = true;
+                    } else {
+                        count.messages += sight.wanted().stream()
+                                .filter(message -> !progress.isAcked(message.offset()))
+                                .count();
+                        count.from = sight.end();
+                    }
+                    if (sight == null || sight.end() >= end) {
+                        count.queues.pollFirst();
+                        count.from = 0;
+                    }
+                    goOn(at);
+                    return null;
+                });
+    }
+}

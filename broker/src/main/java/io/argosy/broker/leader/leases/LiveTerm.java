@@ -1,0 +1,765 @@
+package io.argosy.broker.leader.leases;
+
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.Proposals;
+import io.argosy.broker.leader.core.WorkingMemory;
+import io.argosy.broker.leader.session.ClientLiveness;
+import io.argosy.broker.state.command.KeepFilters;
+import io.argosy.broker.state.command.WhenFull;
+import io.argosy.broker.state.group.AppliedProgress;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.broker.state.group.QueueRef;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.topic.Topics;
+import io.argosy.raft.RaftNode;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.LeaseRenewal;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What this replica knows ahead of the log while it leads: one {@link Subscription} for each group and topic that
+ * consumers have asked for. Built in each term from what is applied after that term's read barrier, dropped when the
+ * term ends. On the loop only.
+ */
+public final class LiveTerm {
+
+    private static final Logger log = LoggerFactory.getLogger(LiveTerm.class);
+    private static final long BARRIER_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    /** So often is looked what does not tell when it changes. */
+    private static final long LOOK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final long SAY_AGAIN_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** A call that waits for messages. */
+    public interface Waiter {
+
+        /** There may be something: true if the call needs to wait no longer. */
+        boolean tryAgain();
+
+        /** This replica does not lead any more. */
+        void notLeader();
+
+        /** The topic is gone. */
+        void topicDeleted();
+    }
+
+    private enum State {
+        FOLLOWING,
+        /** Leads, but has not yet confirmed that everything before its term is applied. */
+        CONFIRMING,
+        LEADING
+    }
+
+    /** A call that came before it was clear whether this replica leads. */
+    private record Undecided(Runnable leading, Runnable notLeader) {}
+
+    public record Key(String group, int topicId) {}
+
+    /** A message that must not be delivered again. */
+    public record Failed(Room room, QueueRef queue, long offset, Lease lease, String reason) {}
+
+    /** A subscription with the calls that wait for its messages. */
+    public final class Room {
+
+        public final Key key;
+        public final Subscription subscription;
+        private final String topicName;
+        public final Deque<Waiter> waiters = new ArrayDeque<>();
+        private final Map<Integer, Long> advancedMeanwhile = new HashMap<>();
+        private final List<Runnable> whenOpen = new ArrayList<>();
+        private boolean open;
+        private boolean closed;
+        private boolean serving;
+        private Optional<EventLoop.Timer> expiry = Optional.empty();
+        private long expiryMillis = Long.MAX_VALUE;
+        /** How many messages it held when the operator was told that it gets no more; 0 before that. */
+        private int fullAt;
+
+        private long saidNanos;
+        private boolean looksAgain;
+        private final SubscriptionHistory history;
+        public final Outage outage;
+
+        Room(Key key, String topicName, Subscription subscription, SubscriptionHistory history) {
+            this.history = history;
+            this.outage = history.outage;
+            this.key = key;
+            this.topicName = topicName;
+            this.subscription = subscription;
+        }
+
+        /** The term or the topic of this room is over: what it knows is worth nothing. */
+        public boolean closed() {
+            return closed;
+        }
+
+        /** Serves the calls that wait while there are messages, and sets the alarm for the next lease that ends. */
+        public void wake() {
+            if (closed || !open || serving) {
+                return;
+            }
+            serving = true;
+            subscription.held.expire(clock.millis());
+            while (!waiters.isEmpty()
+                    && subscription.hasSomething()
+                    && waiters.peekFirst().tryAgain()) {
+                waiters.pollFirst();
+            }
+            if (subscription.isSelective() || outage.waits()) {
+                // What the first one does not want, or may not try, may be what another one waits for.
+                waiters.removeIf(Waiter::tryAgain);
+            }
+            serving = false;
+            setAlarm();
+        }
+
+        /** As {@link #wake}. The alarm would ring too late by the time that has passed. */
+        private void wakeAfterTimePassed() {
+            expiry.ifPresent(EventLoop.Timer::cancel);
+            expiryMillis = Long.MAX_VALUE;
+            wake();
+        }
+
+        private void setAlarm() {
+            // A call that waits wants messages whose lease ends. A last attempt that fails must be noticed even if no
+            // call waits.
+            OptionalLong next = waiters.isEmpty() && !policies.attemptsEnd()
+                    ? OptionalLong.empty()
+                    : subscription.held.nextExpiryMillis();
+            long nextMillis = next.orElse(Long.MAX_VALUE);
+            if (nextMillis == expiryMillis) {
+                return;
+            }
+            expiry.ifPresent(EventLoop.Timer::cancel);
+            expiry = Optional.empty();
+            expiryMillis = nextMillis;
+            if (next.isPresent()) {
+                long delayNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(0, nextMillis - clock.millis()));
+                expiry = Optional.of(loop.at(loop.nanoTime() + delayNanos, () -> {
+                    expiryMillis = Long.MAX_VALUE;
+                    wake();
+                }));
+            }
+        }
+
+        /** The group is paused, or other groups have the memory: no event tells when that ends. */
+        public void lookAgainSoon() {
+            lookAgain(LOOK_AGAIN_NANOS);
+        }
+
+        /** The group waits: until its next trial, or until an operator changes its settings. */
+        public void awaitTrial() {
+            long nanos = TimeUnit.MILLISECONDS.toNanos(outage.untilTrialMillis());
+            lookAgain(nanos > 0 ? Math.min(nanos, LOOK_AGAIN_NANOS) : LOOK_AGAIN_NANOS);
+        }
+
+        private void lookAgain(long nanos) {
+            if (!looksAgain) {
+                looksAgain = true;
+                loop.at(loop.nanoTime() + nanos, () -> {
+                    looksAgain = false;
+                    wake();
+                });
+            }
+        }
+
+        /** Once, and again only after the group has acknowledged a tenth of what it held, at most once a minute. */
+        public void sayWhyNothingCame(Subscription.Shortage shortage) {
+            boolean said = fullAt > 0
+                    && (subscription.held.count() > fullAt - fullAt / 10
+                            || loop.nanoTime() - saidNanos < SAY_AGAIN_NANOS);
+            if (said) {
+                return;
+            }
+            fullAt = Math.max(1, subscription.held.count());
+            saidNanos = loop.nanoTime();
+            log.warn(
+                    "delivery of new messages to a consumer group is suspended: {} group={} topic={} messages={}",
+                    shortage.reason,
+                    key.group,
+                    topicName,
+                    subscription.held.count());
+        }
+
+        private void close() {
+            closed = true;
+            subscription.close();
+            expiry.ifPresent(EventLoop.Timer::cancel);
+        }
+    }
+
+    private final RaftNode raft;
+    private final Leadership leadership;
+    private final Proposals proposals;
+    private final EventLoop loop;
+    private final InstantSource clock;
+    private final ConsumeConfig config;
+    private final AppliedProgress applied;
+    private final QueueMessages queueMessages;
+    private final ChangeProposer proposer;
+    private final Executor workers;
+    private final Scout scout;
+    private final ClientLiveness liveness;
+    private final GroupPolicies policies;
+    private final Consumer<Failed> deadLetters;
+    private final Topics topics;
+    private final WorkingMemory memory;
+
+    private State state = State.FOLLOWING;
+    private long term;
+    private long beganMillis;
+    /** The time until which renewable leases of earlier leaders last at least. */
+    private long graceEndMillis;
+
+    private long noncesGiven;
+    private final List<Undecided> whenLeading = new ArrayList<>();
+    private final List<Runnable> onEnd = new ArrayList<>();
+    private final ConsumersAtWork consumers;
+    private final ResponsesInFlight responses = new ResponsesInFlight();
+    private final Map<Key, Room> rooms = new LinkedHashMap<>();
+    private final Map<Integer, Set<Room>> roomsOfTopic = new HashMap<>();
+    /** Other threads read it. */
+    private final Map<Key, SubscriptionHistory> histories = new ConcurrentHashMap<>();
+
+    private final Set<String> knownGroups = new HashSet<>();
+    /** Calls of groups that are about to go on elsewhere. */
+    private final Map<Key, List<Undecided>> suspended = new HashMap<>();
+
+    private Optional<CompletableFuture<Void>> confirmation = Optional.empty();
+
+    public LiveTerm(
+            RaftNode raft,
+            Leadership leadership,
+            Proposals proposals,
+            EventLoop loop,
+            InstantSource clock,
+            ConsumeConfig config,
+            AppliedProgress applied,
+            QueueMessages queueMessages,
+            ChangeProposer proposer,
+            Executor workers,
+            ClientLiveness liveness,
+            GroupPolicies policies,
+            Consumer<Failed> deadLetters,
+            Topics topics,
+            WorkingMemory memory) {
+        this.topics = topics;
+        this.memory = memory;
+        this.policies = policies;
+        this.deadLetters = deadLetters;
+        this.raft = raft;
+        this.leadership = leadership;
+        this.proposals = proposals;
+        this.loop = loop;
+        this.clock = clock;
+        this.config = config;
+        this.applied = applied;
+        this.queueMessages = queueMessages;
+        this.proposer = proposer;
+        this.workers = workers;
+        this.scout = new Scout(queueMessages, workers);
+        this.consumers = new ConsumersAtWork(loop, liveness::saidGoodbye);
+        this.liveness = liveness;
+    }
+
+    /** Called at the end of each term, after the rooms were closed. */
+    public void onEnd(Runnable listener) {
+        onEnd.add(listener);
+    }
+
+    public void leadership(Leadership.View view) {
+        if (state != State.FOLLOWING && (!view.self() || view.term() != term)) {
+            end();
+        }
+        if (state == State.FOLLOWING && view.self()) {
+            state = State.CONFIRMING;
+            term = view.term();
+            consumers.lead(term);
+            long confirmed = term;
+            proposer.whenIdle(() -> barrier(confirmed));
+        }
+    }
+
+    /** Forgets what it knows ahead of the log and begins again, after a new barrier if this replica still leads. */
+    public void restart(Leadership.View view) {
+        if (state != State.FOLLOWING) {
+            end();
+            leadership(view);
+        }
+    }
+
+    /** Runs one of the two: now, or when it is known whether this replica leads. */
+    public void whenLeading(Runnable action, Runnable notLeader) {
+        switch (state) {
+            case LEADING -> action.run();
+            case FOLLOWING -> notLeader.run();
+            case CONFIRMING -> whenLeading.add(new Undecided(action, notLeader));
+        }
+    }
+
+    /** Unique in the group: no other hand-out ever had it, because a process leads a term at most once. */
+    public long nextNonce() {
+        return term << 32 | (++noncesGiven & 0xffff_ffffL);
+    }
+
+    /** Done when a quorum round that begins after this call has confirmed that this replica leads; one per turn. */
+    public CompletableFuture<Void> confirmation() {
+        if (confirmation.isEmpty()) {
+            confirmation = Optional.of(new CompletableFuture<>());
+        }
+        return confirmation.get();
+    }
+
+    /** At the end of the loop's turn. */
+    public void flush() {
+        long confirmed = term;
+        confirmation.ifPresent(waiting -> readIndex(failure -> {
+            if (failure.isPresent()) {
+                waiting.completeExceptionally(failure.get());
+            } else if (leadership.view().term() != confirmed) {
+                // It leads again, and knows nothing of what was handed out before.
+                waiting.completeExceptionally(new RaftNode.NotLeaderException("its term is over"));
+            } else {
+                waiting.complete(null);
+            }
+        }));
+        confirmation = Optional.empty();
+    }
+
+    /** Creates the group if it does not exist yet; the caller does not wait for that. */
+    public void mention(String group) {
+        if (knownGroups.add(group) && !applied.exists(group)) {
+            proposer.createGroup(group);
+        }
+    }
+
+    /** Runs the action with the room once it is open; only while leading. */
+    public void enter(String group, TopicView topic, Consumer<Room> action, Runnable notLeader) {
+        Key key = new Key(group, topic.topicId());
+        List<Undecided> held = suspended.get(key);
+        if (held != null) {
+            held.add(new Undecided(() -> enter(group, topic, action, notLeader), notLeader));
+            return;
+        }
+        Room room = Optional.ofNullable(rooms.get(key)).orElseGet(() -> newRoom(key, topic));
+        if (room.open) {
+            action.accept(room);
+        } else {
+            room.whenOpen.add(() -> {
+                if (room.closed) {
+                    notLeader.run();
+                } else {
+                    action.accept(room);
+                }
+            });
+        }
+    }
+
+    /** Whether a consumer of the group has asked for messages of the topic. */
+    public boolean knows(Key key) {
+        return rooms.containsKey(key);
+    }
+
+    public ConsumersAtWork consumers() {
+        return consumers;
+    }
+
+    /** Any thread. */
+    public ResponsesInFlight responses() {
+        return responses;
+    }
+
+    /** Call it every few seconds. */
+    public void confirmOldLeases() {
+        rooms.values().forEach(room -> room.subscription.held.pushLeases.confirmOld());
+        histories.forEach((key, history) -> {
+            if (!history.deliveryNanos.isEmpty() && !suspended.containsKey(key) && !rooms.containsKey(key)) {
+                openToConfirm(key, history);
+            }
+        });
+    }
+
+    /** Only an open subscription confirms its leases, and a busy consumer may not open it in time. */
+    private void openToConfirm(Key key, SubscriptionHistory history) {
+        boolean hasLeases = applied.copyOf(key.group, key.topicId).values().stream()
+                .anyMatch(queue -> !queue.leases().isEmpty());
+        topics.topic(key.topicId)
+                .filter(topic -> hasLeases)
+                .ifPresentOrElse(topic -> newRoom(key, topic), history.deliveryNanos::clear);
+    }
+
+    /** Lets time pass at once, in a test of an application. The clock must have moved already. */
+    public void skipTime(Duration time) {
+        consumers.pass(time);
+        if (time.compareTo(LeaseRenewal.TOTAL_MAX) < 0) {
+            graceEndMillis += time.toMillis();
+            rooms.values().forEach(room -> room.subscription.held.pushLeases.skipTime(time));
+        }
+        List.copyOf(rooms.values()).forEach(Room::wakeAfterTimePassed);
+    }
+
+    /** Call it every few seconds: what operators are told stays true while no consumer asks. */
+    public void lookAtOutages() {
+        histories.values().forEach(history -> history.outage.waits());
+    }
+
+    /** Empty unless everything fails. Any thread. */
+    public Optional<Outage.Waiting> waiting(Key key) {
+        return Optional.ofNullable(histories.get(key)).flatMap(history -> history.outage.told());
+    }
+
+    /** A connection of the client ended: perhaps its last answers with it. */
+    public void disconnected(String clientId) {
+        consumers.left(clientId);
+        for (Room room : List.copyOf(rooms.values())) {
+            if (room.subscription.held.pushLeases.shortenIfDisconnected(clientId, clock.millis())) {
+                room.wake();
+            }
+        }
+    }
+
+    public Collection<Room> rooms() {
+        return rooms.values();
+    }
+
+    /** New messages are applied. */
+    public void advanced(int topicId, int queueId, long maxOffset) {
+        for (Room room : roomsOfTopic.getOrDefault(topicId, Set.of())) {
+            if (room.open) {
+                room.subscription.advanced(queueId, maxOffset, id -> queueMessages.minOffset(topicId, id));
+                room.wake();
+            } else {
+                room.advancedMeanwhile.merge(queueId, maxOffset, Math::max);
+            }
+        }
+    }
+
+    public List<Key> keysOf(int topicId) {
+        return roomsOfTopic.getOrDefault(topicId, Set.of()).stream()
+                .map(room -> room.key)
+                .toList();
+    }
+
+    public void topicDeleted(int topicId) {
+        histories.keySet().removeIf(key -> key.topicId == topicId);
+        Optional.ofNullable(roomsOfTopic.remove(topicId)).orElse(Set.of()).forEach(room -> {
+            rooms.remove(room.key);
+            room.close();
+            room.whenOpen.forEach(Runnable::run);
+            room.waiters.forEach(Waiter::topicDeleted);
+        });
+    }
+
+    public boolean isWaitedFor(String group) {
+        return rooms.values().stream().anyMatch(room -> room.key.group.equals(group) && !room.waiters.isEmpty());
+    }
+
+    public boolean isWaitedFor(Key key) {
+        Room room = rooms.get(key);
+        return room != null && !room.waiters.isEmpty();
+    }
+
+    /** What is known of the group ahead of the log is void; later calls find what is applied. */
+    public void groupDeleted(String group) {
+        knownGroups.remove(group);
+        histories.keySet().removeIf(key -> key.group.equals(group));
+        for (Room room : List.copyOf(rooms.values())) {
+            if (room.key.group.equals(group)) {
+                close(room);
+            }
+        }
+    }
+
+    /**
+     * The group gets no messages of the topic until {@link #resume}; calls that wait for some ask again.
+     *
+     * @return false if it is so already
+     */
+    public boolean suspend(Key key) {
+        if (suspended.putIfAbsent(key, new ArrayList<>()) != null) {
+            return false;
+        }
+        Optional.ofNullable(rooms.get(key)).ifPresent(room -> {
+            if (room.history.deliveryNanos.isEmpty()) {
+                room.history.deliveryNanos.putAll(room.subscription.held.pushLeases.deliveryNanos());
+            }
+            close(room);
+        });
+        return true;
+    }
+
+    /** Not any more if the term has ended since. */
+    public boolean isSuspended(Key key) {
+        return suspended.containsKey(key);
+    }
+
+    /** From now on calls find what is applied. */
+    public void resume(Key key) {
+        Optional.ofNullable(suspended.remove(key)).ifPresent(held -> held.forEach(call -> call.leading.run()));
+    }
+
+    /** Forgets what is known ahead of the log once it is in there: later calls then find the topic as it is now. */
+    public void reopen(Key key) {
+        if (suspend(key)) {
+            proposer.answer(outcome -> resumeOnceStored(key, outcome));
+        }
+    }
+
+    /** Not earlier: a call would find the old state. */
+    public void resumeOnceStored(Key key, Proposals.Outcome<?> outcome) {
+        if (outcome.isLater()) {
+            proposer.answer(later -> resumeOnceStored(key, later));
+        } else {
+            resume(key);
+        }
+    }
+
+    private void close(Room room) {
+        rooms.remove(room.key);
+        roomsOfTopic.getOrDefault(room.key.topicId, new HashSet<>()).remove(room);
+        room.close();
+        room.whenOpen.forEach(Runnable::run);
+        room.waiters.forEach(Waiter::notLeader);
+    }
+
+    private void barrier(long confirmed) {
+        if (state != State.CONFIRMING || term != confirmed) {
+            return;
+        }
+        readIndex(failure -> loop.execute(() -> {
+            if (state != State.CONFIRMING || term != confirmed) {
+                return;
+            }
+            if (failure.isEmpty()) {
+                begin();
+            } else {
+                // Either the term ends soon, and leadership() says so, or the quorum comes back.
+                loop.at(loop.nanoTime() + BARRIER_RETRY_NANOS, () -> barrier(confirmed));
+            }
+        }));
+    }
+
+    /** @param listener hears why it failed, if it did; on any thread */
+    private void readIndex(Consumer<Optional<Throwable>> listener) {
+        CompletableFuture<Long> unused =
+                raft.readIndex().whenComplete((index, failure) -> listener.accept(Optional.ofNullable(failure)));
+    }
+
+    private void begin() {
+        log.info("serving consumers term={}", term);
+        state = State.LEADING;
+        beganMillis = clock.millis();
+        graceEndMillis = beganMillis + LeaseRenewal.LEASE.toMillis();
+        List<Undecided> waiting = List.copyOf(whenLeading);
+        whenLeading.clear();
+        waiting.forEach(call -> call.leading.run());
+    }
+
+    private void end() {
+        log.info("stopped serving consumers term={}", term);
+        state = State.FOLLOWING;
+        List<Room> closing = List.copyOf(rooms.values());
+        closing.forEach(Room::close);
+        responses.clear();
+        List<Undecided> waiting = new ArrayList<>(whenLeading);
+        suspended.values().forEach(waiting::addAll);
+        suspended.clear();
+        whenLeading.clear();
+        proposer.abandon();
+        rooms.clear();
+        roomsOfTopic.clear();
+        histories.clear();
+        knownGroups.clear();
+        waiting.forEach(call -> call.notLeader.run());
+        closing.forEach(room -> {
+            room.whenOpen.forEach(Runnable::run);
+            room.waiters.forEach(Waiter::notLeader);
+        });
+        onEnd.forEach(Runnable::run);
+    }
+
+    /** @param known the topic as the call found it, which may have changed since */
+    private Room newRoom(Key key, TopicView known) {
+        TopicView topic = topics.topic(key.topicId).orElse(known);
+        Map<Integer, QueueProgress> progress = applied.copyOf(key.group, key.topicId);
+        AbsentFilters absentFilters = new AbsentFilters(
+                key.group,
+                key.topicId,
+                applied,
+                policies,
+                clock,
+                this::propose,
+                policies.filtersAreKept()
+                        && progress.values().stream().anyMatch(QueueProgress::opened)
+                        && applied.keptFilters(key.group, key.topicId).isEmpty());
+        FilterLooks filterLooks = new FilterLooks(scout, loop, workers, liveness, absentFilters, key.group, topic);
+        HeldMessages.Journal journal = (queue, change) -> {
+            if (change instanceof ProgressChange.Acked) {
+                proposer.now(queue, change);
+            } else {
+                proposer.later(queue, change);
+            }
+        };
+        Ends ends = new Ends(key.group, topic.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX));
+        SubscriptionHistory history = histories.computeIfAbsent(
+                key,
+                first -> new SubscriptionHistory(new Outage(
+                        key.group,
+                        topic.name(),
+                        () -> policies.waitsIfAllFail(key.group),
+                        consumers::steadyMillis,
+                        clock)));
+        Subscription subscription = new Subscription(
+                key.group,
+                key.topicId,
+                topic.queueCount(),
+                topic.isFifo(),
+                config,
+                memory,
+                journal,
+                filterLooks,
+                ends,
+                history.outage,
+                consumers);
+        subscription.held.handlesFrom(applied.handlesFrom(key.group));
+        Room room = new Room(key, topic.name(), subscription, history);
+        ends.room = Optional.of(room);
+        filterLooks.attach(room);
+        rooms.put(key, room);
+        roomsOfTopic.computeIfAbsent(key.topicId, id -> new LinkedHashSet<>()).add(room);
+        boolean latest = progress.isEmpty() && policies.startsAtTheEnd(key.group);
+        // Off the loop: after a restart, each queue's end is looked up in the store.
+        workers.execute(() -> {
+            List<Found> found = look(topic, progress, latest);
+            loop.execute(() -> open(room, found, latest));
+        });
+        return room;
+    }
+
+    /** If it is lost, it is said again. */
+    private void propose(KeepFilters command, Runnable done) {
+        proposals.propose(command, outcome -> {
+            if (outcome.isDone()) {
+                loop.execute(done);
+            }
+        });
+    }
+
+    /** Dead letters stay where they are, however many attempts fail. */
+    private final class Ends implements HeldMessages.LastAttempts {
+
+        private final String group;
+        private final boolean ofLetters;
+        private Optional<Room> room = Optional.empty();
+
+        Ends(String group, boolean ofLetters) {
+            this.group = group;
+            this.ofLetters = ofLetters;
+        }
+
+        @Override
+        public boolean isLast(int attempt) {
+            return !ofLetters && policies.isLast(group, attempt);
+        }
+
+        @Override
+        public void failed(QueueRef queue, long offset, Lease lease, String reason) {
+            deadLetters.accept(new Failed(room.orElseThrow(), queue, offset, lease, reason));
+        }
+    }
+
+    private record Found(int queueId, QueueProgress progress, long end, long start) {}
+
+    private List<Found> look(TopicView topic, Map<Integer, QueueProgress> progress, boolean latest) {
+        List<Found> found = new ArrayList<>();
+        for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
+            long end = queueMessages.maxOffset(topic.topicId(), queueId);
+            // A topic that keeps what is unread keeps it for those that have begun to read. And a group that begins
+            // with what comes next
+            // has begun, though nothing is there: else the next leader would let it begin later.
+            if (end > 0 || latest || progress.containsKey(queueId) || topic.whenFull() == WhenFull.REFUSE) {
+                long start = latest ? end : queueMessages.minOffset(topic.topicId(), queueId);
+                QueueProgress known = progress.getOrDefault(queueId, new QueueProgress());
+                // Consumers that pulled have come so far.
+                found.add(new Found(
+                        queueId, known, end, Math.max(start, known.pullOffset().orElse(0))));
+            }
+        }
+        return found;
+    }
+
+    private void open(Room room, List<Found> found, boolean latest) {
+        if (room.closed) {
+            return;
+        }
+        found.forEach(queue -> room.subscription.open(queue.queueId, queue.progress, queue.end, queue.start));
+        if (latest) {
+            openOnceStored(room);
+        } else {
+            opened(room);
+        }
+    }
+
+    /**
+     * The next leader must know where the group began before a consumer has an answer, or it would let it begin later.
+     */
+    private void openOnceStored(Room room) {
+        proposer.answer(outcome -> {
+            if (outcome.isDone()) {
+                opened(room);
+            } else if (outcome.isLater()) {
+                openOnceStored(room);
+            } // Else the room closes with the term.
+        });
+    }
+
+    private void opened(Room room) {
+        if (room.closed) {
+            return;
+        }
+        room.advancedMeanwhile.forEach((queueId, end) ->
+                room.subscription.advanced(queueId, end, id -> queueMessages.minOffset(room.key.topicId, id)));
+        room.advancedMeanwhile.clear();
+        HeldMessages held = room.subscription.held;
+        held.doubtEarlierLeaders(beganMillis);
+        if (!room.history.takenOver) {
+            room.history.takenOver = true;
+            held.pushLeases.takeOver(beganMillis, graceEndMillis);
+        }
+        // A connection may have ended while the subscription was closed, after a seek for example.
+        held.autoRenewingClients().forEach(client -> held.pushLeases.shortenIfDisconnected(client, clock.millis()));
+        if (!room.history.deliveryNanos.isEmpty()) {
+            held.pushLeases.restoreDeliveryNanos(room.history.deliveryNanos);
+            room.history.deliveryNanos.clear();
+        }
+        room.open = true;
+        held.expire(clock.millis());
+        List<Runnable> waiting = List.copyOf(room.whenOpen);
+        room.whenOpen.clear();
+        waiting.forEach(Runnable::run);
+    }
+}

@@ -1,0 +1,152 @@
+package io.argosy.broker.leader.leases;
+
+import io.argosy.broker.state.group.Lease;
+import io.argosy.wire.protocol.LeaseRenewal;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * Extends and shortens the leases that push consumers of one consumer group hold in one topic (docs/adr/0027).
+ *
+ * <p>A lease expires unless its consumer renews it by receipt handle. Polls and open connections prove nothing, because
+ * the broker cannot tell a lost response from a slow listener.
+ *
+ * <p>One fast path shortens the wait for consumers that cannot renew. A lease is unconfirmed for its first {@link
+ * #UNCONFIRMED} or until it is renewed. When a connection of its consumer ends or the leader changes, an unconfirmed
+ * lease is cut to {@link #SHORTENED}. The fast path never extends a lease, so a case that it misses still ends at the
+ * acknowledgement timeout.
+ *
+ * <p>All methods run on the consume loop.
+ */
+public final class PushLeases {
+
+    /** The time within which a dead connection is detected: it is pinged once a minute and has 20 s to respond. */
+    static final Duration UNCONFIRMED = Duration.ofSeconds(90);
+
+    /** The time that a consumer has left to acknowledge a message whose response may be lost. */
+    static final Duration SHORTENED = Duration.ofSeconds(30);
+
+    private final HeldMessages held;
+    private final HeldIndex index;
+    private final ConsumersAtWork consumers;
+
+    PushLeases(HeldMessages held, HeldIndex index, ConsumersAtWork consumers) {
+        this.held = held;
+        this.index = index;
+        this.consumers = consumers;
+    }
+
+    /**
+     * Extends a lease to {@link LeaseRenewal#LEASE} from now. A stale lease is extended too, because it blocks its
+     * message group for as long as the consumer works on the message.
+     *
+     * @return false if the lease has ended
+     */
+    public boolean renew(ReceiptHandle handle, String clientId, long nowMillis) {
+        if (!handle.autoRenew() || !held.isOfThis(handle)) {
+            return false;
+        }
+        held.follow(nowMillis);
+        long untilMillis = nowMillis + LeaseRenewal.LEASE.toMillis();
+        Optional<Delivery> known = held.find(handle.queueId(), handle.offset())
+                .filter(delivery -> delivery.lease.handleNonce() == handle.nonce());
+        if (known.isPresent()) {
+            Delivery delivery = known.get();
+            boolean inFlight = delivery.state == Delivery.State.OUT
+                    && !delivery.lease.clientId().isEmpty();
+            if (inFlight) {
+                delivery.doubted = false;
+                held.lease(delivery, delivery.lease.renewed(untilMillis));
+            }
+            return inFlight;
+        }
+        if (held.judge(handle, nowMillis) != HeldMessages.Verdict.VALID) {
+            return false;
+        }
+        // An earlier leader delivered the message and failed before the lease reached the log.
+        Lease lease = new Lease(handle.attempt(), untilMillis, handle.nonce(), clientId, 0, Lease.Kind.RENEWABLE, "");
+        held.lease(held.queue(handle.queueId()), handle.offset(), 1, lease);
+        return true;
+    }
+
+    /** Confirms the leases that have been unconfirmed for long enough. Call it every few seconds. */
+    void confirmOld() {
+        long nowNanos = consumers.nanoTime();
+        index.inTheirTime(known -> known.lease.isUnconfirmed() && nowNanos - known.heardNanos >= UNCONFIRMED.toNanos())
+                .forEach(known -> held.lease(known, known.lease.confirmed()));
+    }
+
+    /** Returns the delivery time of each unconfirmed lease by its nonce. The log does not store these times. */
+    Map<Long, Long> deliveryNanos() {
+        return index.inTheirTime(known -> known.lease.isUnconfirmed()).stream()
+                .collect(Collectors.toMap(known -> known.lease.handleNonce(), known -> known.heardNanos, Math::max));
+    }
+
+    /** Restores the {@link #deliveryNanos} of the same subscription, which was closed earlier in this term. */
+    void restoreDeliveryNanos(Map<Long, Long> nanosByNonce) {
+        index.inTheirTime(known -> known.lease.isUnconfirmed())
+                .forEach(known ->
+                        known.heardNanos = nanosByNonce.getOrDefault(known.lease.handleNonce(), known.heardNanos));
+        confirmOld();
+    }
+
+    /**
+     * Shortens the unconfirmed leases of a client, if a connection of it has ended since its last poll.
+     *
+     * @return whether that is so and the client holds a message
+     */
+    boolean shortenIfDisconnected(String clientId, long nowMillis) {
+        Optional<Duration> ago = consumers.disconnectedFor(clientId);
+        if (ago.isEmpty() || !index.hasAutoRenewing(clientId)) {
+            return false;
+        }
+        held.follow(nowMillis);
+        index.inTheirTime(known ->
+                        known.lease.isUnconfirmed() && known.lease.clientId().equals(clientId))
+                .forEach(known -> shorten(known, nowMillis - ago.get().toMillis()));
+        return true;
+    }
+
+    /** Shortens the leases of messages that did not fit into the response to a retried request. */
+    public void leftOut(HandOut.Slice slice, long nowMillis) {
+        held.follow(nowMillis);
+        held.of(slice).stream()
+                .filter(known -> known.lease.isUnconfirmed())
+                .forEach(known -> shorten(known, nowMillis));
+    }
+
+    /**
+     * Adjusts the leases of earlier leaders; call it once in a term. Their responses may be lost, and consumers could
+     * not renew while there was no leader.
+     *
+     * @param beganMillis when this leader began to serve consumers
+     * @param graceEndMillis the time until which renewable leases last at least
+     */
+    void takeOver(long beganMillis, long graceEndMillis) {
+        for (Delivery known : index.inTheirTime(each -> !consumers.isOfThisTerm(each.lease))) {
+            if (known.lease.isUnconfirmed()) {
+                shorten(known, beganMillis);
+            }
+            if (known.lease.kind() == Lease.Kind.RENEWABLE && known.lease.visibleAtMillis() < graceEndMillis) {
+                held.lease(known, known.lease.visibleAt(graceEndMillis));
+            }
+        }
+    }
+
+    /** Extends renewable leases by time that a test skips, in which their consumers would have renewed them. */
+    void skipTime(Duration time) {
+        index.inTheirTime(known -> known.lease.kind() == Lease.Kind.RENEWABLE)
+                .forEach(known ->
+                        held.lease(known, known.lease.visibleAt(known.lease.visibleAtMillis() + time.toMillis())));
+    }
+
+    private void shorten(Delivery delivery, long fromMillis) {
+        long untilMillis = fromMillis + SHORTENED.toMillis();
+        delivery.doubted = true;
+        if (delivery.lease.visibleAtMillis() > untilMillis) {
+            held.lease(delivery, delivery.lease.visibleAt(untilMillis));
+        }
+    }
+}

@@ -1,0 +1,218 @@
+package io.argosy.broker.leader.leases;
+
+import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.message.MessageScan;
+import io.argosy.broker.state.queue.StoredMessage;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Looks ahead in queues for filters, on the workers. For tags it goes by the hashes in the index, and reads only
+ * messages that are probably wanted; for conditions it reads them all. One look is bounded, and says how far it came.
+ */
+public final class Scout {
+
+    private static final int INDEX_MESSAGES = 4096;
+    private static final int LOOK_MESSAGES_MAX = 65_536;
+    private static final int READ_MESSAGES = 1024;
+    private static final long READ_BYTES = 1 << 20;
+    private static final long LOOK_BYTES_MAX = 8 << 20;
+
+    /**
+     * What was found.
+     *
+     * @param end everything below is decided
+     * @param wanted in order
+     */
+    public record Sight(long end, List<StoredMessage> wanted) {}
+
+    private record Range(long first, long end) {}
+
+    private final QueueMessages queueMessages;
+    private final Executor workers;
+
+    public Scout(QueueMessages queueMessages, Executor workers) {
+        this.queueMessages = queueMessages;
+        this.workers = workers;
+    }
+
+    /**
+     * Looks from the offset on, at most up to the limit, until there is enough. Call it on a worker.
+     *
+     * @param enough messages after which it ends
+     * @param bytesMax the same for their bytes
+     */
+    public CompletableFuture<Sight> look(
+            int topicId, int queueId, Filter filter, long from, long limit, int enough, long bytesMax) {
+        Look look = new Look(topicId, queueId, filter, limit, enough, bytesMax);
+        look.at = Math.max(from, queueMessages.minOffset(topicId, queueId));
+        look.start = look.at;
+        look.goOn();
+        return look.sight;
+    }
+
+    /**
+     * Of which message groups the next messages are, without reading them.
+     *
+     * @param minOffset of the queue
+     * @param first offset of the first hash
+     */
+    record GroupSight(long minOffset, long first, List<Integer> hashes) {}
+
+    /** Call it on a worker. */
+    GroupSight groups(int topicId, int queueId, long from, long limit) {
+        long first = Math.max(from, queueMessages.minOffset(topicId, queueId));
+        List<Integer> hashes = new ArrayList<>();
+        long end = queueMessages.groups(
+                topicId,
+                queueId,
+                first,
+                (int) Math.min(Math.max(0, limit - first), INDEX_MESSAGES),
+                (offset, hash) -> hashes.add(hash));
+        // What was trimmed meanwhile is missing at the beginning.
+        return new GroupSight(queueMessages.minOffset(topicId, queueId), end - hashes.size(), hashes);
+    }
+
+    private final class Look {
+
+        final CompletableFuture<Sight> sight = new CompletableFuture<>();
+        private final int topicId;
+        private final int queueId;
+        private final Filter filter;
+        private final long limit;
+        private final int enough;
+        private final long bytesMax;
+        private final MessageScan scan = new MessageScan();
+        private final List<StoredMessage> wanted = new ArrayList<>();
+        private final Deque<Range> candidates = new ArrayDeque<>();
+        private long start;
+        /** Where the index was read to; the candidates lie below. */
+        private long at;
+
+        private long readBytes;
+        private long wantedBytes;
+
+        Look(int topicId, int queueId, Filter filter, long limit, int enough, long bytesMax) {
+            this.topicId = topicId;
+            this.queueId = queueId;
+            this.filter = filter;
+            this.limit = limit;
+            this.enough = enough;
+            this.bytesMax = bytesMax;
+        }
+
+        /** A loop, not a chain of futures: most reads are answered from memory at once. */
+        void goOn() {
+            while (!sight.isDone()) {
+                while (candidates.isEmpty() && at < limit && at - start < LOOK_MESSAGES_MAX) {
+                    findCandidates();
+                }
+                if (candidates.isEmpty()) {
+                    sight.complete(new Sight(at, wanted));
+                    return;
+                }
+                Range next = candidates.peekFirst();
+                if (wanted.size() >= enough || wantedBytes >= bytesMax || readBytes >= LOOK_BYTES_MAX) {
+                    sight.complete(new Sight(next.first, wanted));
+                    return;
+                }
+                CompletableFuture<List<StoredMessage>> read = queueMessages.read(
+                        topicId, queueId, next.first, (int) Math.min(next.end - next.first, READ_MESSAGES), READ_BYTES);
+                if (!read.isDone()) {
+                    CompletableFuture<Void> unused = read.handleAsync(
+                            (messages, failure) -> {
+                                goOnWith(messages, failure);
+                                return null;
+                            },
+                            workers);
+                    return;
+                }
+                CompletableFuture<Void> unused = read.handle((messages, failure) -> {
+                    take(messages, failure);
+                    return null;
+                });
+            }
+        }
+
+        /** Called by a future, which would keep an error to itself. */
+        private void goOnWith(@Nullable List<StoredMessage> messages, @Nullable Throwable failure) {
+            try {
+                take(messages, failure);
+                goOn();
+            } catch (RuntimeException e) {
+                sight.completeExceptionally(e);
+            }
+        }
+
+        private void stop(long end, @Nullable Throwable failure) {
+            if (wanted.isEmpty() && end == start) {
+                sight.completeExceptionally(failure == null ? new IllegalStateException("nothing was read") : failure);
+            } else {
+                sight.complete(new Sight(end, wanted));
+            }
+        }
+
+        private void findCandidates() {
+            if (!filter.isOfTags()) {
+                long end = Math.min(limit, at + READ_MESSAGES);
+                candidates.add(new Range(at, end));
+                at = end;
+                return;
+            }
+            long end = queueMessages.tags(
+                    topicId, queueId, at, (int) Math.min(limit - at, INDEX_MESSAGES), (offset, tagHash) -> {
+                        if (filter.mayMatch(tagHash)) {
+                            add(offset);
+                        }
+                    });
+            at = end > at ? end : limit; // Nothing is left: trimmed meanwhile.
+        }
+
+        private void add(long offset) {
+            Range last = candidates.peekLast();
+            if (last != null && last.end == offset) {
+                candidates.pollLast();
+                candidates.addLast(new Range(last.first, offset + 1));
+            } else {
+                candidates.addLast(new Range(offset, offset + 1));
+            }
+        }
+
+        private void take(@Nullable List<StoredMessage> messages, @Nullable Throwable failure) {
+            Range range = candidates.pollFirst();
+            if (range == null) {
+                return;
+            }
+            long end = range.first;
+            if (messages == null || messages.isEmpty()) {
+                end = Math.min(range.end, Math.max(end, queueMessages.minOffset(topicId, queueId)));
+                if (end == range.first) {
+                    // Damaged, and about to be repaired: a filter cannot decide about it now.
+                    stop(range.first, failure);
+                    return;
+                }
+            } else {
+                for (StoredMessage message : messages) {
+                    if (message.offset() >= range.end) {
+                        end = range.end; // Trimmed meanwhile.
+                        break;
+                    }
+                    readBytes += message.bytes().remaining();
+                    end = message.offset() + 1;
+                    if (scan.scan(message.bytes()) && filter.matches(scan)) {
+                        wanted.add(message);
+                        wantedBytes += message.bytes().remaining();
+                    }
+                }
+            }
+            if (end < range.end) {
+                candidates.addFirst(new Range(end, range.end));
+            }
+        }
+    }
+}

@@ -1,0 +1,24 @@
+package io.argosy.broker.leader.leases;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * What a leader remembers about a subscription for its whole term. A seek or a change of the topic replaces the
+ * {@link Subscription} itself.
+ */
+final class SubscriptionHistory {
+
+    /** Any thread can read its state. Only the consume thread uses the other fields. */
+    final Outage outage;
+
+    /** The {@link PushLeases#deliveryNanos} at the time when the subscription was suspended; empty once it is open. */
+    final Map<Long, Long> deliveryNanos = new HashMap<>();
+
+    /** Whether this leader has adjusted the leases from earlier terms. */
+    boolean takenOver;
+
+    SubscriptionHistory(Outage outage) {
+        this.outage = outage;
+    }
+}

@@ -1,0 +1,56 @@
+package io.argosy.broker.leader.publish;
+
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.topic.Topics;
+import io.argosy.broker.state.topic.Topics.Change;
+import java.time.InstantSource;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Notices when a topic that was deleted comes back, because producers still send to it. Since this process started. */
+final class DeletedTopics {
+
+    private static final Logger log = LoggerFactory.getLogger(DeletedTopics.class);
+    private static final int REMEMBERED_MAX = 1000;
+
+    private final InstantSource clock;
+    /** Name to time of deletion; guarded by itself, as the applier writes and any proposer reads. */
+    private final Map<String, Long> deletedMillis = new LinkedHashMap<>() {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, Long> eldest) {
+            return size() > REMEMBERED_MAX;
+        }
+    };
+
+    DeletedTopics(Topics topics, InstantSource clock) {
+        this.clock = clock;
+        topics.onChange(change -> {
+            if (change instanceof Change.Deleted deleted) {
+                synchronized (deletedMillis) {
+                    deletedMillis.put(deleted.name(), clock.millis());
+                }
+            }
+        });
+    }
+
+    /** The topic was created for its first message. */
+    void created(TopicView topic) {
+        Long since;
+        synchronized (deletedMillis) {
+            since = deletedMillis.remove(topic.name());
+        }
+        if (since != null) {
+            log.warn(
+                    "a deleted topic was recreated because messages are still sent to it; stop the producers"
+                            + " first, or set topic.autoCreate=false topic={} deletedSecondsAgo={} queues={} retention={}",
+                    topic.name(),
+                    (clock.millis() - since) / 1000,
+                    topic.queueCount(),
+                    topic.retention());
+        }
+    }
+}

@@ -1,0 +1,339 @@
+package io.argosy.broker.leader.publish;
+
+import io.argosy.broker.leader.core.Caller;
+import io.argosy.broker.leader.core.Proposals;
+import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.leader.timer.Delays;
+import io.argosy.broker.state.command.HoldCompact;
+import io.argosy.broker.state.command.PublishMulti;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.command.Until;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.message.Expansion;
+import io.argosy.broker.state.message.MessageScan;
+import io.argosy.broker.state.queue.MultiOutcome;
+import io.argosy.broker.state.queue.PublishOutcome;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v2.Code;
+import io.argosy.server.listener.ClientPort;
+import io.argosy.wire.batch.BodyCodec;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactCursor;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/**
+ * Compact batches at the leader: checks one as a whole, sets what only a leader knows, proposes the bytes as they came.
+ * All of a batch is stored, or nothing. Any thread.
+ */
+public final class PublishCompact {
+
+    /** The size limit of a batch with message groups: pull consumers get all of it at once, as single messages. */
+    private static final int EXPANDED_BYTES_MAX = 8 << 20;
+
+    /**
+     * The longest host name in a batch of half or delayed messages, each of which gets a copy of the name. DNS has no
+     * longer names.
+     */
+    private static final int HOST_BYTES_MAX = 255;
+
+    /** A request with fewer batches gains little from sharing entries. */
+    private static final int MULTI_BATCHES_MIN = 16;
+
+    /** The maximum size of a batch in a multi-queue entry, compressed or decompressed. */
+    private static final int PART_BYTES_MAX = 8 << 10;
+
+    /**
+     * The maximum total size of the batches in a multi-queue entry. The log indexes file positions at this distance, so
+     * a consumer reads about this much from disk for any entry. No body is empty, so the limit also keeps ordinals
+     * below 65,536.
+     */
+    private static final int MULTI_BYTES_MAX = 32 << 10;
+
+    private final Proposals proposals;
+    private final TopicDoor topics;
+    private final FeatureLevel features;
+    private final Delays delays;
+    private final InstantSource clock;
+
+    public PublishCompact(
+            Proposals proposals, TopicDoor topics, FeatureLevel features, Delays delays, InstantSource clock) {
+        this.proposals = proposals;
+        this.topics = topics;
+        this.features = features;
+        this.delays = delays;
+        this.clock = clock;
+    }
+
+    /**
+     * Takes a batch, which may be sent again if its outcome is unknown.
+     *
+     * @param bytes hold the batch from a position on; must not change any more, and are not read by other code yet
+     * @param listener called once: at once, or on the applier thread; with the queue offset of the first message, or
+     *     its ticket if it waits
+     */
+    public void publish(
+            Caller caller, String topic, byte[] bytes, int batchAt, int batchBytes, Consumer<Outcome<Long>> listener) {
+        ByteBuffer payload = ByteBuffer.wrap(bytes, batchAt, batchBytes).slice();
+        Optional<Refusal> broken =
+                broken(payload, () -> topics.rejection(caller, topic)).or(() -> tooNew(CompactBatch.of(payload)));
+        if (broken.isPresent()) {
+            listener.accept(new Outcome.Refused<>(broken.get()));
+            return;
+        }
+        boolean hasGroups = CompactBatch.of(payload).hasGroups();
+        topics.find(caller, topic, hasGroups ? TopicType.FIFO : TopicType.NORMAL, found -> {
+            if (found instanceof Outcome.Done<TopicView> open) {
+                // Where message groups belong is decided when the batch is applied.
+                MessageRules.misplaced(false, open.result())
+                        .filter(refusal -> !hasGroups)
+                        .or(() -> mayNotWait(CompactBatch.of(payload)))
+                        .ifPresentOrElse(
+                                refusal -> listener.accept(new Outcome.Refused<>(refusal)),
+                                () -> propose(caller, open.result(), bytes, batchAt, payload, listener));
+            } else {
+                listener.accept(found.undone());
+            }
+        });
+    }
+
+    /** Starts publishing the batches of one request, which all belong to one topic. */
+    public Request request(Caller caller, String topic, int batchCount) {
+        boolean shares = batchCount >= MULTI_BATCHES_MIN && features.isOn(Feature.MULTI_QUEUE_ENTRIES);
+        return new Request(
+                caller,
+                topic,
+                shares ? topics.accepting(caller, topic).filter(found -> !found.isFifo()) : Optional.empty());
+    }
+
+    /**
+     * Proposes batches in the order of their request. Consecutive small batches share a log entry, but each is checked
+     * and answered separately. Not thread-safe.
+     */
+    public final class Request {
+
+        private final Caller caller;
+        private final String topic;
+        /** Empty if each batch gets its own entry. */
+        private final Optional<TopicView> sharedTopic;
+
+        private final long timestampMillis = clock.millis();
+        private List<CompactBatch> batches = new ArrayList<>();
+        private List<Consumer<Outcome<Long>>> listeners = new ArrayList<>();
+        private int sizeBytes;
+
+        private Request(Caller caller, String topic, Optional<TopicView> sharedTopic) {
+            this.caller = caller;
+            this.topic = topic;
+            this.sharedTopic = sharedTopic;
+        }
+
+        /** As {@link PublishCompact#publish}, except that the batch may be held back until {@link #flush}. */
+        public void publish(byte[] bytes, int batchAt, int batchBytes, Consumer<Outcome<Long>> listener) {
+            int partBytes = Math.max(batchBytes, CompactBatch.claimedBodiesBytes(bytes, batchAt, batchBytes));
+            if (sharedTopic.isEmpty()
+                    || partBytes > PART_BYTES_MAX
+                    || !CompactBatch.claimsVersion1(bytes, batchAt, batchBytes)) {
+                flush();
+                PublishCompact.this.publish(caller, topic, bytes, batchAt, batchBytes, listener);
+                return;
+            }
+            ByteBuffer payload = ByteBuffer.wrap(bytes, batchAt, batchBytes).slice();
+            // The caller's permission was checked for the whole request.
+            Optional<Refusal> broken = broken(payload, Optional::empty);
+            if (broken.isPresent()) {
+                listener.accept(new Outcome.Refused<>(broken.get()));
+                return;
+            }
+            if (sizeBytes + partBytes > MULTI_BYTES_MAX) {
+                flush();
+            }
+            CompactBatch.stamp(
+                    bytes, batchAt, timestampMillis, sharedTopic.get().topicId());
+            batches.add(CompactBatch.of(payload));
+            listeners.add(listener);
+            sizeBytes += partBytes;
+        }
+
+        /** Proposes the batches that were held back. Must be called after the last batch. */
+        public void flush() {
+            if (batches.isEmpty()) {
+                return;
+            }
+            TopicView view = sharedTopic.orElseThrow();
+            PublishMulti command = new PublishMulti(timestampMillis, batches);
+            List<Consumer<Outcome<Long>>> waiting = listeners;
+            batches = new ArrayList<>(waiting.size());
+            listeners = new ArrayList<>(waiting.size());
+            sizeBytes = 0;
+            proposals.propose(command, MultiOutcome.class, outcome -> {
+                for (int i = 0; i < waiting.size(); i++) {
+                    Outcome<Long> result = outcome instanceof Outcome.Done<MultiOutcome> done
+                            ? stored(view, done.result().batches().get(i))
+                            : outcome.undone();
+                    waiting.get(i).accept(result);
+                }
+            });
+        }
+    }
+
+    /** @param authorization checked before any work that is not proportional to the size of the payload */
+    private static Optional<Refusal> broken(ByteBuffer payload, Supplier<Optional<Refusal>> authorization) {
+        CompactBatch.Checked checked = CompactBatch.check(payload);
+        if (checked instanceof CompactBatch.Checked.Broken broken) {
+            return Optional.of(new Refusal(Code.MESSAGE_CORRUPTED, broken.problem()));
+        }
+        CompactBatch.Checked.Sound sound = (CompactBatch.Checked.Sound) checked;
+        if (sound.shortestBodyBytes() == 0) {
+            return Optional.of(new Refusal(Code.MESSAGE_BODY_EMPTY, "a body is empty"));
+        }
+        if (sound.longestBodyBytes() > ClientPort.BODY_BYTES_MAX) {
+            return Optional.of(new Refusal(
+                    Code.MESSAGE_BODY_TOO_LARGE,
+                    "a body has " + sound.longestBodyBytes() + " bytes, at most " + ClientPort.BODY_BYTES_MAX
+                            + " are allowed"));
+        }
+        if (payload.remaining() > ClientPort.REQUEST_BYTES_MAX) {
+            return Optional.of(new Refusal(
+                    Code.PAYLOAD_TOO_LARGE,
+                    "the batch has " + payload.remaining() + " bytes, at most " + ClientPort.REQUEST_BYTES_MAX
+                            + " are allowed"));
+        }
+        if (sound.batch().hasGroups() && Expansion.bytesMax(sound.batch()) > EXPANDED_BYTES_MAX) {
+            return Optional.of(new Refusal(
+                    Code.PAYLOAD_TOO_LARGE,
+                    "as single messages the batch may take " + Expansion.bytesMax(sound.batch()) + " bytes, at most "
+                            + EXPANDED_BYTES_MAX + " are allowed with message groups"));
+        }
+        if (sound.batch().waits()
+                && sound.batch().bornHost().getBytes(StandardCharsets.UTF_8).length > HOST_BYTES_MAX) {
+            return Optional.of(new Refusal(
+                    Code.MESSAGE_PROPERTIES_TOO_LARGE,
+                    "the host name must be at most " + HOST_BYTES_MAX
+                            + " bytes in a batch of half or delayed messages"));
+        }
+        // Checked once, before it is stored: a batch that cannot be decompressed would block all consumers of its
+        // queue.
+        if (sound.batch().codec() != BodyCodec.NONE) {
+            Optional<Refusal> unauthorized = authorization.get();
+            if (unauthorized.isPresent()) {
+                return unauthorized;
+            }
+            if (sound.batch().openBodies().isEmpty()) {
+                return Optional.of(new Refusal(Code.MESSAGE_CORRUPTED, "the message bodies cannot be decompressed"));
+            }
+        }
+        return sound.batch().hasAttributes() || sound.batch().hasGroups()
+                ? brokenAttributes(sound.batch())
+                : Optional.empty();
+    }
+
+    /**
+     * Clients send the second version once a replica has told them that the group takes it. So this leader was replaced
+     * without noticing, and the next one may have stored the batch: the client must ask again, and not give it up.
+     */
+    private Optional<Refusal> tooNew(CompactBatch batch) {
+        return batch.version() == CompactBatch.VERSION
+                ? Optional.empty()
+                : features.lacks(Feature.BATCH_VERSION_2).map(Refusal::later);
+    }
+
+    private static Optional<Refusal> brokenAttributes(CompactBatch batch) {
+        MessageScan scan = new MessageScan();
+        ByteBuffer bytes = batch.bytes();
+        CompactCursor cursor = batch.cursor();
+        while (cursor.next()) {
+            if (cursor.propertiesLength() == 0 && cursor.systemLength() == 0 && !batch.hasGroups()) {
+                continue;
+            }
+            if (!scan.scanAttributes(
+                    bytes,
+                    cursor.propertiesPosition(),
+                    cursor.propertiesLength(),
+                    cursor.systemPosition(),
+                    cursor.systemLength())) {
+                return Optional.of(new Refusal(
+                        Code.MESSAGE_CORRUPTED, "attributes of message " + cursor.ordinal() + ": " + scan.problem()));
+            }
+            if (batch.hasGroups() ? scan.groupHash() == 0 : scan.messageGroup().isPresent()) {
+                return Optional.of(new Refusal(
+                        Code.MESSAGE_CORRUPTED,
+                        "message " + cursor.ordinal() + " and its batch do not agree whether it has a message group"));
+            }
+            Optional<Refusal> refusal = MessageRules.brokenAttributes(scan);
+            if (refusal.isPresent()) {
+                return refusal;
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Optional<Refusal> mayNotWait(CompactBatch batch) {
+        if (!batch.waits()) {
+            return Optional.empty();
+        }
+        long last = IntStream.range(0, batch.count())
+                .mapToLong(batch::dueMillis)
+                .max()
+                .orElseThrow();
+        return delays.problem(Until.ofCode(last), clock.millis());
+    }
+
+    private void propose(
+            Caller caller,
+            TopicView topic,
+            byte[] bytes,
+            int batchAt,
+            ByteBuffer payload,
+            Consumer<Outcome<Long>> listener) {
+        CompactBatch.stamp(bytes, batchAt, clock.millis(), topic.topicId());
+        CompactBatch batch = CompactBatch.of(payload);
+        proposals.propose(
+                batch.waits()
+                        ? new HoldCompact(
+                                        batch.timestampMillis(),
+                                        caller.identity().user(),
+                                        caller.ownName(topic.name()),
+                                        batch)
+                                .encode()
+                        : payload,
+                PublishOutcome.class,
+                outcome -> listener.accept(outcome.then(stored -> stored(topic, stored))));
+    }
+
+    /** A producer has one batch under way to a queue: it waits for this answer only if another one has its number. */
+    private static Refusal overtaken() {
+        return new Refusal(
+                Code.ILLEGAL_MESSAGE_ID,
+                "the batch was not stored: the queue already has a batch with a higher sequence number"
+                        + " from the same producer. Unless this is a late retry, another producer uses the same"
+                        + " producer ID: close this producer and create a new one");
+    }
+
+    private static Outcome<Long> stored(TopicView topic, PublishOutcome outcome) {
+        if (outcome instanceof PublishOutcome.Overtaken) {
+            return new Outcome.Refused<>(overtaken());
+        }
+        if (outcome instanceof PublishOutcome.Misplaced) {
+            return new Outcome.Refused<>(new Refusal(
+                    Code.ILLEGAL_MESSAGE_GROUP,
+                    "the message groups of the batch do not belong to that queue of topic " + topic.name()
+                            + "; send the messages individually"));
+        }
+        return outcome instanceof PublishOutcome.NoSuchQueue
+                ? new Outcome.Refused<>(new Refusal(
+                        Code.TOPIC_NOT_FOUND,
+                        "topic " + topic.name() + " has no such queue; it has " + topic.queueCount()
+                                + " unless it was deleted just now"))
+                : new Outcome.Done<>(outcome.offset(0));
+    }
+}

@@ -1,0 +1,439 @@
+package io.argosy.broker.leader.publish;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.leader.core.LeaderCall;
+import io.argosy.broker.leader.core.Proposals;
+import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.leader.core.TopicUse;
+import io.argosy.broker.leader.publish.SharedEntries.Producer;
+import io.argosy.broker.leader.publish.SharedEntries.Share;
+import io.argosy.broker.leader.publish.SharedEntries.Way;
+import io.argosy.broker.leader.timer.Delays;
+import io.argosy.broker.leader.timer.RecallHandle;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.command.Until;
+import io.argosy.broker.state.message.MessageScan;
+import io.argosy.broker.state.pending.WaitingMessages;
+import io.argosy.broker.state.queue.PublishOutcome;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v2.Code;
+import io.argosy.raft.Entry;
+import io.argosy.server.listener.ClientPort;
+import io.argosy.server.remoting.TopicNumbers;
+import io.argosy.wire.batch.GroupQueues;
+import io.argosy.wire.name.Namespaces;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * SendMessage at the leader: scan, check, choose the queue, propose, answer once applied. The messages of a request
+ * that go to one queue are in one entry, so they are stored together or not at all; other requests of the client may
+ * share it ({@link SharedEntries}). A request may always be repeated: messages that were stored before are answered
+ * with the offsets they got then.
+ */
+public final class SendMessage implements LeaderCall {
+
+    /** Entries stay well below {@link Entry#PAYLOAD_BYTES_MAX}; one message of the largest size fits. */
+    private static final int ENTRY_MESSAGE_BYTES_MAX = 6 << 20;
+
+    /** Of x-mq-language; producers of these send each message to a queue of their choice. */
+    private static final Set<String> LANGUAGES_THAT_CHOOSE = Set.of("JAVA", "CPP", "DOTNET", "RUST");
+
+    private static final int MESSAGES_FIELD = 1;
+
+    /**
+     * Of requests that the door for classic clients makes: tells one from another with the same message ids (8 bytes).
+     */
+    private static final int SENDER_TAG = 1000 << 3 | 1;
+
+    private static final int LENGTH_DELIMITED = 2;
+
+    /** Clients that get no better hint wait this long; official ones have their own backoff. */
+    private static final String RETRY_AFTER = "; retry-after=1000ms";
+
+    private static final String NOT_PROTOBUF = "the request is truncated or is not valid protobuf";
+
+    private final SharedEntries entries;
+    private final TopicDoor topics;
+    private final Delays delays;
+    private final InstantSource clock;
+    private final AtomicInteger roundRobin = new AtomicInteger();
+
+    public SendMessage(Proposals proposals, TopicDoor topics, Delays delays, InstantSource clock) {
+        this.delays = delays;
+        this.entries = new SharedEntries(proposals, clock);
+        this.topics = topics;
+        this.clock = clock;
+    }
+
+    @Override
+    public void handle(CallContext context, ByteString request, ResponseSink sink) {
+        new Sending(context, request, sink).start();
+    }
+
+    /** One request on its way. Written by one thread at a time: the counter of open entries hands it over. */
+    private final class Sending {
+
+        private final CallContext context;
+        private final ByteString request;
+        private final ByteBuffer bytes;
+        private final ResponseSink sink;
+        private final List<SentMessage> messages = new ArrayList<>(1);
+        private String topicName = "";
+
+        /** 0 if the client itself is known by its id. */
+        private long sender;
+
+        /** What the client is told, so that it can send compact batches: see {@link GroupQueues}. 0 for nothing. */
+        private int groupQueues;
+
+        private final AtomicInteger open = new AtomicInteger();
+        private volatile boolean notLeader;
+        private volatile boolean unknown;
+
+        Sending(CallContext context, ByteString request, ResponseSink sink) {
+            this.context = context;
+            this.request = request;
+            this.bytes = request.asReadOnlyByteBuffer();
+            this.sink = sink;
+        }
+
+        void start() {
+            Optional<Refusal> refusal = readEnvelope().or(this::readRequest);
+            if (refusal.isPresent()) {
+                sink.refuse(refusal.get());
+            } else if (allRefused()) {
+                answer();
+            } else {
+                publish();
+            }
+        }
+
+        // ---- reading ----
+
+        /** Reads the sender, which follows the messages, and counts the messages before any object is created for them. */
+        private Optional<Refusal> readEnvelope() {
+            int count = 0;
+            try {
+                CodedInputStream in = request.newCodedInput();
+                for (int tag = in.readTag(); tag != 0 && count <= ClientPort.MESSAGES_MAX; tag = in.readTag()) {
+                    if (tag == SENDER_TAG) {
+                        sender = in.readRawLittleEndian64();
+                    } else {
+                        count += tag >>> 3 == MESSAGES_FIELD ? 1 : 0;
+                        in.skipField(tag);
+                    }
+                }
+            } catch (IOException e) {
+                return corrupted(NOT_PROTOBUF);
+            }
+            return count > ClientPort.MESSAGES_MAX
+                    ? Optional.of(new Refusal(
+                            Code.PAYLOAD_TOO_LARGE,
+                            "the request has more than " + ClientPort.MESSAGES_MAX + " messages; send smaller batches"))
+                    : Optional.empty();
+        }
+
+        /** Finds and checks the messages; what concerns one message alone is noted with it. */
+        private Optional<Refusal> readRequest() {
+            MessageScan scan = new MessageScan();
+            int start = bytes.position();
+            int topicPosition = 0;
+            int topicLength = 0;
+            try {
+                CodedInputStream in = request.newCodedInput();
+                for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+                    if (tag >>> 3 != MESSAGES_FIELD) {
+                        in.skipField(tag);
+                        continue;
+                    }
+                    if ((tag & 7) != LENGTH_DELIMITED) {
+                        return corrupted("the field messages has wire type " + (tag & 7));
+                    }
+                    int length = in.readRawVarint32();
+                    int position = start + in.getTotalBytesRead();
+                    in.skipRawBytes(length);
+                    if (!scan.scan(bytes, position, length)) {
+                        return corrupted("message " + messages.size() + ": " + scan.problem());
+                    }
+                    if (messages.isEmpty()) {
+                        topicPosition = scan.topicPosition();
+                        topicLength = scan.topicLength();
+                        topicName = Namespaces.join(context.namespace(), scan.topic());
+                    } else if (!scan.topicEquals(bytes, topicPosition, topicLength)) {
+                        return corrupted("messages of one request must have the same topic");
+                    }
+                    messages.add(new SentMessage(scan, messages.size(), topicName, sender != 0));
+                }
+            } catch (IOException e) {
+                return corrupted(NOT_PROTOBUF);
+            }
+            return messages.isEmpty() ? corrupted("the request has no message") : Optional.empty();
+        }
+
+        private Optional<Refusal> corrupted(String reason) {
+            return Optional.of(new Refusal(Code.MESSAGE_CORRUPTED, reason));
+        }
+
+        private boolean allRefused() {
+            for (SentMessage message : messages) {
+                if (!message.isRefused()) {
+                    return false;
+                }
+            }
+            return true;
+        }
+
+        // ---- proposing ----
+
+        private void publish() {
+            open.set(1);
+            topics.find(context, topicName, typeOfNewTopic(), found -> {
+                if (found instanceof Outcome.Done<TopicView> topic) {
+                    publishTo(topic.result());
+                } else {
+                    failed(found, messages);
+                    close();
+                }
+            });
+        }
+
+        /** Messages in order need a topic of that type. */
+        private TopicType typeOfNewTopic() {
+            return delays.mayOrder() && messages.stream().anyMatch(SentMessage::isOrdered)
+                    ? TopicType.FIFO
+                    : TopicType.NORMAL;
+        }
+
+        private void publishTo(TopicView topic) {
+            long now = clock.millis();
+            groupQueues = topic.isFifo() && delays.mayOrderInBatches() ? topic.queuesOfGroups() : 0;
+            for (SentMessage message : messages) {
+                if (!message.isRefused()) {
+                    message.until = message.until.filter(until -> delays.waits(until, now));
+                    message.refusal = MessageRules.misplaced(message.isOrdered(), topic)
+                            .or(() -> missingQueue(message, topic))
+                            .or(() -> message.until.flatMap(until -> delays.problem(until, now)));
+                }
+            }
+            if (allRefused()) {
+                close();
+                return;
+            }
+            chooseQueues(topic);
+            List<Part> parts = parts();
+            open.set(parts.size());
+            Producer producer = new Producer(
+                    client(), delays.knowsUsers() ? context.identity().user() : "");
+            for (Part part : parts) {
+                propose(topic, part, producer, now);
+            }
+        }
+
+        /** A remoting producer can rely on its queue for ordering, so its message must not go to another queue. */
+        private Optional<Refusal> missingQueue(SentMessage message, TopicView topic) {
+            return sender == 0 || message.isOrdered() || message.queueId <= 0 || topic.hasQueue(message.queueId)
+                    ? Optional.empty()
+                    : Optional.of(new Refusal(
+                            Code.NOT_FOUND,
+                            "topic " + topic.name() + " has no queue " + message.queueId + "; its queues are 0 to "
+                                    + (topic.queueCount() - 1)));
+        }
+
+        /** Without the user, another one could take the ids of messages before they are sent. */
+        private String client() {
+            if (sender != 0) {
+                // Classic clients have another id at each replica.
+                return (delays.knowsUsers() ? context.identity().user() : "") + '#' + sender;
+            }
+            return delays.knowsUsers() ? context.client() : context.clientId();
+        }
+
+        /**
+         * The client's choice if it made a usable one. On the wire queue 0 looks like no choice, so it must be known
+         * which clients always choose. Node.js clients always say 0 because of a mistake of theirs: they do not choose.
+         */
+        private void chooseQueues(TopicView topic) {
+            boolean alwaysChooses = sender != 0 || LANGUAGES_THAT_CHOOSE.contains(context.language());
+            boolean neverChooses = context.userAgent().startsWith("grpc-node-js");
+            int fallback = -1;
+            for (SentMessage message : messages) {
+                if (message.isOrdered()) {
+                    // Clients do not agree where a group belongs.
+                    message.queueId = topic.queueOfGroup(message.groupHash);
+                    continue;
+                }
+                int wanted = message.queueId == MessageScan.ABSENT ? 0 : message.queueId;
+                boolean chosen = !neverChooses && (alwaysChooses || wanted != 0);
+                if (chosen && topic.hasQueue(wanted)) {
+                    message.queueId = wanted;
+                    continue;
+                }
+                if (fallback < 0) {
+                    fallback = Integer.remainderUnsigned(roundRobin.getAndIncrement(), topic.queueCount());
+                }
+                message.queueId = fallback;
+            }
+        }
+
+        private List<Part> parts() {
+            List<Part> parts = new ArrayList<>(1);
+            for (SentMessage message : messages) {
+                if (!message.isRefused()) {
+                    partFor(message, parts).add(message);
+                }
+            }
+            return parts;
+        }
+
+        /** The last one of its queue, so that messages stay in order; a new one if that is full. */
+        private Part partFor(SentMessage message, List<Part> parts) {
+            for (int i = parts.size() - 1; i >= 0; i--) {
+                Part part = parts.get(i);
+                if (part.isFor(message)) {
+                    if (part.hasRoomFor(message)) {
+                        return part;
+                    }
+                    break;
+                }
+            }
+            Part part = new Part(message);
+            parts.add(part);
+            return part;
+        }
+
+        private void propose(TopicView topic, Part part, Producer producer, long nowMillis) {
+            Way way = new Way(context.client(), topic.topicId(), part.queueId, part.waitsFor());
+            Share share = new Share(part.messages, part.messageBytes, (outcome, first) -> {
+                if (outcome instanceof Outcome.Done<PublishOutcome> done) {
+                    committed(part, topic, done.result(), first);
+                } else {
+                    failed(outcome, part.messages);
+                }
+                close();
+            });
+            entries.add(way, producer, share, nowMillis);
+        }
+
+        // ---- answering ----
+
+        /** @param first where the part begins in its entry */
+        private void committed(Part part, TopicView topic, PublishOutcome outcome, int first) {
+            if (outcome instanceof PublishOutcome.NoSuchQueue) {
+                refuse(part.messages, TopicUse.missing(topicName));
+                return;
+            }
+            for (int i = 0; i < part.messages.size(); i++) {
+                SentMessage message = part.messages.get(i);
+                if (message.until.isEmpty()) {
+                    message.offset = outcome.offset(first + i);
+                    if (sender != 0) {
+                        message.topicNumber = TopicNumbers.number(delays.brokerGroup(), topic.topicId());
+                    }
+                } else {
+                    waits(message, message.until.get(), topic, outcome.offset(first + i));
+                }
+            }
+        }
+
+        /** It has no offset yet: the client gets a name for it. */
+        private void waits(SentMessage message, Until until, TopicView topic, long ticket) {
+            Optional<String> name = Optional.of(
+                    new RecallHandle(delays.brokerGroup(), topic.topicId(), until, ticket, message.id()).encode());
+            if (until instanceof Until.Commit) {
+                message.transactionId = name;
+            } else {
+                message.recallHandle = name;
+            }
+        }
+
+        private void failed(Outcome<?> outcome, List<SentMessage> concerned) {
+            if (outcome instanceof Outcome.NotLeader) {
+                notLeader = true;
+            } else if (outcome instanceof Outcome.Unknown) {
+                unknown = true;
+            } else if (outcome instanceof Outcome.Later<?> busy) {
+                refuse(concerned, Refusal.later(busy.reason() + RETRY_AFTER));
+            } else {
+                refuse(concerned, outcome.refusal().orElseThrow());
+            }
+        }
+
+        /** Those that are not refused already. */
+        private static void refuse(List<SentMessage> concerned, Refusal refusal) {
+            for (SentMessage message : concerned) {
+                if (!message.isRefused()) {
+                    message.refusal = Optional.of(refusal);
+                }
+            }
+        }
+
+        /**
+         * One entry has its outcome; the last one answers. Repeating the whole request elsewhere stores nothing twice.
+         */
+        private void close() {
+            if (open.decrementAndGet() > 0) {
+                return;
+            }
+            if (unknown) {
+                sink.outcomeUnknown();
+            } else if (notLeader) {
+                sink.notLeader();
+            } else {
+                answer();
+            }
+        }
+
+        private void answer() {
+            sink.next(SendResponses.of(bytes, messages, sender != 0, groupQueues));
+            sink.complete();
+        }
+    }
+
+    /** Messages for one queue that are stored together, as one entry: they all wait, or none does. */
+    private static final class Part {
+
+        final int queueId;
+        final boolean waits;
+        final List<SentMessage> messages = new ArrayList<>(1);
+        int messageBytes;
+
+        Part(SentMessage first) {
+            queueId = first.queueId;
+            waits = first.until.isPresent();
+        }
+
+        boolean isFor(SentMessage message) {
+            return message.queueId == queueId && message.until.isPresent() == waits;
+        }
+
+        boolean hasRoomFor(SentMessage message) {
+            return messages.size() < PublishBatch.MESSAGES_MAX
+                    && messageBytes + message.length <= ENTRY_MESSAGE_BYTES_MAX;
+        }
+
+        void add(SentMessage message) {
+            messages.add(message);
+            messageBytes += message.length;
+        }
+
+        /** Equal for those that can share a row of the state. */
+        long waitsFor() {
+            return messages.get(0)
+                    .until
+                    .map(until -> until.code() / WaitingMessages.SPREAD_MILLIS)
+                    .orElse(-1L);
+        }
+    }
+}

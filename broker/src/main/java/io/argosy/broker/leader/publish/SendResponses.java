@@ -1,0 +1,149 @@
+package io.argosy.broker.leader.publish;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnsafeByteOperations;
+import io.argosy.broker.leader.core.Refusal;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Status;
+import io.argosy.wire.batch.GroupQueues;
+import io.argosy.wire.protocol.Statuses;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/** The bytes of SendMessageResponse, written without message objects: this is the answer to every message sent. */
+final class SendResponses {
+
+    private static final int LENGTH_DELIMITED = 2;
+
+    // SendMessageResponse
+    private static final int STATUS = 1;
+    private static final int ENTRIES = 2;
+
+    // SendResultEntry
+    private static final int ENTRY_STATUS = 1;
+    private static final int ENTRY_MESSAGE_ID = 2;
+    private static final int ENTRY_TRANSACTION_ID = 3;
+    private static final int ENTRY_OFFSET = 4;
+    private static final int ENTRY_RECALL_HANDLE = 5;
+
+    /** For remoting clients only, written twice: the queue ID, then the topic number. */
+    private static final int ENTRY_LOCATION = 1000;
+
+    private static final byte[] OK = Statuses.OK.toByteArray();
+
+    private SendResponses() {}
+
+    /**
+     * One entry per message, in order; its id is echoed.
+     *
+     * @param tellsQueues whether the entries say which queue it was
+     * @param groupQueues told unless it is 0
+     */
+    static ByteString of(ByteBuffer request, List<SentMessage> messages, boolean tellsQueues, int groupQueues) {
+        int count = messages.size();
+        byte[][] statuses = new byte[count][];
+        int[] entryBytes = new int[count];
+        int responseBytes = groupQueues == 0 ? 0 : CodedOutputStream.computeInt32Size(GroupQueues.FIELD, groupQueues);
+        for (int i = 0; i < count; i++) {
+            SentMessage message = messages.get(i);
+            statuses[i] =
+                    message.refusal.isPresent() ? status(message.refusal.get()).toByteArray() : OK;
+            entryBytes[i] = entryBytes(message, statuses[i]) + (tellsQueues ? locationBytes(message) : 0);
+            responseBytes += lengthDelimited(ENTRIES, entryBytes[i]);
+        }
+        byte[] top = haveOneCode(messages)
+                ? statuses[0]
+                : Statuses.of(Code.MULTIPLE_RESULTS).toByteArray();
+        responseBytes += lengthDelimited(STATUS, top.length);
+        byte[] response = new byte[responseBytes];
+        CodedOutputStream out = CodedOutputStream.newInstance(response);
+        try {
+            out.writeByteArray(STATUS, top);
+            for (int i = 0; i < count; i++) {
+                out.writeTag(ENTRIES, LENGTH_DELIMITED);
+                out.writeUInt32NoTag(entryBytes[i]);
+                writeEntry(out, messages.get(i), statuses[i], request);
+                if (tellsQueues) {
+                    out.writeInt32(ENTRY_LOCATION, messages.get(i).queueId);
+                    out.writeInt32(ENTRY_LOCATION, messages.get(i).topicNumber);
+                }
+            }
+            if (groupQueues != 0) {
+                out.writeInt32(GroupQueues.FIELD, groupQueues);
+            }
+            out.checkNoSpaceLeft();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e); // an array of our own size: cannot happen
+        }
+        // No other code has the array, so it is safe to wrap it.
+        return UnsafeByteOperations.unsafeWrap(response);
+    }
+
+    private static int locationBytes(SentMessage message) {
+        return CodedOutputStream.computeInt32Size(ENTRY_LOCATION, message.queueId)
+                + CodedOutputStream.computeInt32Size(ENTRY_LOCATION, message.topicNumber);
+    }
+
+    private static int entryBytes(SentMessage message, byte[] status) {
+        int bytes = lengthDelimited(ENTRY_STATUS, status.length) + lengthDelimited(ENTRY_MESSAGE_ID, message.idLength);
+        bytes += message.transactionId.isPresent()
+                ? CodedOutputStream.computeStringSize(ENTRY_TRANSACTION_ID, message.transactionId.get())
+                : lengthDelimited(ENTRY_TRANSACTION_ID, message.idLength);
+        if (!message.isRefused()) {
+            bytes += CodedOutputStream.computeInt64Size(ENTRY_OFFSET, message.offset);
+        }
+        if (message.recallHandle.isPresent()) {
+            bytes += CodedOutputStream.computeStringSize(ENTRY_RECALL_HANDLE, message.recallHandle.get());
+        }
+        return bytes;
+    }
+
+    private static void writeEntry(CodedOutputStream out, SentMessage message, byte[] status, ByteBuffer request)
+            throws IOException {
+        ByteBuffer id = request.slice(message.idPosition, message.idLength);
+        out.writeByteArray(ENTRY_STATUS, status);
+        writeBytes(out, ENTRY_MESSAGE_ID, id);
+        if (message.transactionId.isPresent()) {
+            out.writeString(ENTRY_TRANSACTION_ID, message.transactionId.get());
+        } else {
+            writeBytes(out, ENTRY_TRANSACTION_ID, id.rewind());
+        }
+        if (!message.isRefused()) {
+            out.writeInt64(ENTRY_OFFSET, message.offset);
+        }
+        if (message.recallHandle.isPresent()) {
+            out.writeString(ENTRY_RECALL_HANDLE, message.recallHandle.get());
+        }
+    }
+
+    /** Consumes the value. */
+    private static void writeBytes(CodedOutputStream out, int field, ByteBuffer value) throws IOException {
+        out.writeTag(field, LENGTH_DELIMITED);
+        out.writeUInt32NoTag(value.remaining());
+        out.write(value);
+    }
+
+    private static int lengthDelimited(int field, int length) {
+        return CodedOutputStream.computeTagSize(field) + CodedOutputStream.computeUInt32SizeNoTag(length) + length;
+    }
+
+    private static boolean haveOneCode(List<SentMessage> messages) {
+        for (int i = 1; i < messages.size(); i++) {
+            if (code(messages.get(i)) != code(messages.get(0))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static Code code(SentMessage message) {
+        return message.refusal.isPresent() ? message.refusal.get().code() : Code.OK;
+    }
+
+    private static Status status(Refusal refusal) {
+        return Statuses.of(refusal.code(), refusal.text());
+    }
+}

@@ -1,0 +1,61 @@
+package io.argosy.broker.leader.publish;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.proto.v1.SendTogetherResponse;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.SendMessageResponse;
+import io.argosy.proto.v2.SendResultEntry;
+import io.argosy.proto.v2.Status;
+import io.argosy.wire.protocol.Statuses;
+
+/**
+ * Answers to sends that an earlier leader may have stored before it was lost. If the next one refuses the
+ * repetition, that refuses nothing: the first try may stand in the log.
+ */
+public final class UnknownOutcome {
+
+    private UnknownOutcome() {}
+
+    /** The same answer, with "unknown" for each refusal. */
+    public static ByteString of(ByteString response) {
+        SendMessageResponse answer;
+        try {
+            answer = SendMessageResponse.parseFrom(response);
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalArgumentException("no response to a send", e);
+        }
+        SendMessageResponse.Builder told = answer.toBuilder().setStatus(told(answer.getStatus()));
+        for (SendResultEntry.Builder entry : told.getEntriesBuilderList()) {
+            entry.setStatus(told(entry.getStatus()));
+        }
+        return told.build().toByteString();
+    }
+
+    /**
+     * The same for messages that are sent together. That an input is in other hands stays: the leader says it only if
+     * the step was not taken.
+     */
+    public static ByteString ofTogether(ByteString response) {
+        SendTogetherResponse answer;
+        try {
+            answer = SendTogetherResponse.parseFrom(response);
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalArgumentException("no response to an atomic send", e);
+        }
+        return answer.getStatus().getCode() == Code.INVALID_RECEIPT_HANDLE
+                ? response
+                : answer.toBuilder().setStatus(told(answer.getStatus())).build().toByteString();
+    }
+
+    private static Status told(Status status) {
+        return switch (status.getCode()) {
+            case OK, MULTIPLE_RESULTS, PROXY_TIMEOUT -> status;
+            default ->
+                Statuses.of(
+                        Code.PROXY_TIMEOUT,
+                        "the leader was lost while the request was in flight, the message may be stored; the next"
+                                + " leader responded " + status.getCode() + ": " + status.getMessage());
+        };
+    }
+}

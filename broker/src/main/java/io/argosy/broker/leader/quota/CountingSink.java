@@ -1,0 +1,30 @@
+package io.argosy.broker.leader.quota;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.core.ForwardingSink;
+import io.argosy.broker.leader.core.ResponseSink;
+import java.util.function.LongSupplier;
+
+/** Counts the messages of an answer for their user. */
+final class CountingSink extends ForwardingSink {
+
+    /** Answers that deliver begin with {@code Message message = 2}. */
+    private static final byte MESSAGE_FIELD = 0x12;
+
+    private final UserQuota quota;
+    private final LongSupplier nanoClock;
+
+    CountingSink(ResponseSink sink, UserQuota quota, LongSupplier nanoClock) {
+        super(sink);
+        this.quota = quota;
+        this.nanoClock = nanoClock;
+    }
+
+    @Override
+    public void next(ByteString response) {
+        if (!response.isEmpty() && response.byteAt(0) == MESSAGE_FIELD) {
+            quota.take(Direction.OUT, 1, response.size(), nanoClock.getAsLong());
+        }
+        super.next(response);
+    }
+}

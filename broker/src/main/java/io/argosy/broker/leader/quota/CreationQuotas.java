@@ -1,0 +1,112 @@
+package io.argosy.broker.leader.quota;
+
+import io.argosy.broker.leader.access.ClientRights;
+import io.argosy.broker.leader.core.Access;
+import io.argosy.broker.leader.core.Caller;
+import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.state.group.AppliedProgress;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.topic.Topics;
+import io.argosy.wire.access.AccessTable;
+import io.argosy.wire.access.Identity;
+import io.argosy.wire.access.Quota;
+import io.argosy.wire.access.Right;
+import io.argosy.wire.access.Right.Action;
+import io.argosy.wire.access.Right.Resource;
+import io.argosy.wire.name.ResourceNames;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Adds the quotas on topics and consumer groups to the permission checks. Nothing records who created a topic or a
+ * group, so a user's quota counts all that the user would be allowed to create (ADR 34). Retry and dead-letter topics
+ * count as their consumer group. Any thread.
+ */
+public final class CreationQuotas implements Access {
+
+    private final ClientRights rights;
+    private final UserQuotas quotas;
+    private final Topics topics;
+    private final AppliedProgress groups;
+    private final LongSupplier nanoClock;
+
+    public CreationQuotas(
+            ClientRights rights, UserQuotas quotas, Topics topics, AppliedProgress groups, LongSupplier nanoClock) {
+        this.rights = rights;
+        this.quotas = quotas;
+        this.topics = topics;
+        this.groups = groups;
+        this.nanoClock = nanoClock;
+    }
+
+    @Override
+    public boolean may(Caller caller, Action action, Resource resource, String name) {
+        return rights.may(caller, action, resource, name);
+    }
+
+    @Override
+    public Refusal refusal(Caller caller, Right missing) {
+        return rights.refusal(caller, missing);
+    }
+
+    @Override
+    public Optional<Refusal> reserve(Supplier<Identity> identity, Resource resource, String name) {
+        Optional<UserQuota> own = quotas.of(identity);
+        if (own.isEmpty()) {
+            return Optional.empty();
+        }
+        Right counted = countedAs(resource, name);
+        boolean isTopic = counted.resource() == Resource.TOPIC;
+        Quota quota = isTopic ? Quota.TOPICS : Quota.GROUPS;
+        long limit = own.get().limit(quota);
+        if (limit == 0 || !isNew(counted)) {
+            return Optional.empty();
+        }
+        Supplier<Set<String>> listing = () -> namesOf(identity.get().user(), counted.resource());
+        boolean fits = own.get().names(quota).reserve(counted.name(), limit, listing, nanoClock.getAsLong());
+        // An earlier request may have created it meanwhile, and so used the last place itself.
+        return fits || !isNew(counted)
+                ? Optional.empty()
+                : Optional.of(
+                        own.get().refuseCreation(quota, (isTopic ? "topic " : "consumer group ") + counted.name()));
+    }
+
+    /** Permissions map retry and dead-letter topics to their consumer group, and so do quotas. */
+    private static Right countedAs(Resource resource, String name) {
+        return Right.to(Action.MANAGE, resource, name);
+    }
+
+    /** An illegal name is not new: it is rejected later, with the reason. */
+    private boolean isNew(Right counted) {
+        return counted.resource() == Resource.TOPIC ? isNewTopic(counted.name()) : isNewGroup(counted.name());
+    }
+
+    private boolean isNewTopic(String name) {
+        return topics.topic(name).isEmpty() && ResourceNames.topicProblem(name).isEmpty();
+    }
+
+    private boolean isNewGroup(String name) {
+        return !groups.exists(name)
+                && !ResourceNames.isToolGroup(name)
+                && topics.topic(ResourceNames.RETRY_PREFIX + name).isEmpty()
+                && topics.topic(ResourceNames.DEAD_LETTER_PREFIX + name).isEmpty()
+                && ResourceNames.groupProblem(name).isEmpty();
+    }
+
+    private Set<String> namesOf(String user, Resource resource) {
+        AccessTable table = rights.table();
+        Action use = resource == Resource.TOPIC ? Action.PUBLISH : Action.SUBSCRIBE;
+        return Stream.concat(
+                        topics.all().stream().map(TopicView::name).map(name -> countedAs(Resource.TOPIC, name)),
+                        groups.groups().stream().map(name -> countedAs(Resource.GROUP, name)))
+                .filter(manage -> manage.resource() == resource)
+                .filter(manage ->
+                        table.allows(user, manage) || table.allows(user, Right.to(use, resource, manage.name())))
+                .map(Right::name)
+                .collect(Collectors.toSet());
+    }
+}

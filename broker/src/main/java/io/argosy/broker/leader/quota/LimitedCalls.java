@@ -1,0 +1,160 @@
+package io.argosy.broker.leader.quota;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.leader.core.ClientCall;
+import io.argosy.broker.leader.core.LeaderCall;
+import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.leader.core.Timers;
+import io.argosy.broker.leader.quota.UserQuota.UsedUp;
+import io.argosy.proto.v2.Code;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Calls that bring or fetch messages, within the quotas of their users. What is too much waits for its turn for as long
+ * as its client does, so that a program is slowed and sees no error: some official clients repeat no send that is
+ * refused. What would come too late, or finds no room to wait, is refused.
+ */
+public final class LimitedCalls {
+
+    private static final Logger log = LoggerFactory.getLogger(LimitedCalls.class);
+
+    /** Requests that bring messages have this field once for each; in BuryCopy it is the consumer group. */
+    private static final int MESSAGES = 1;
+
+    /** For what follows the wait, and the way back. */
+    private static final long ANSWER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private final UserQuotas quotas;
+    private final Timers timers;
+    private final long waitingBytesMax;
+
+    private LimitedCalls(UserQuotas quotas, Timers timers, long waitingBytesMax) {
+        this.quotas = quotas;
+        this.timers = timers;
+        this.waitingBytesMax = waitingBytesMax;
+    }
+
+    /**
+     * @param calls by bare method name
+     * @param waitingBytesMax of the messages of one user that wait for their turn
+     */
+    public static Map<String, ClientCall> of(
+            Map<String, ClientCall> calls, UserQuotas quotas, Timers timers, long waitingBytesMax) {
+        LimitedCalls limited = new LimitedCalls(quotas, timers, waitingBytesMax);
+        Map<String, ClientCall> all = new HashMap<>(calls);
+        all.replaceAll((method, call) -> switch (call.messages()) {
+            case NONE -> call;
+            case IN -> call.with(limited.within(call.answers(), limited::bring));
+            case OUT -> call.with(limited.within(call.answers(), limited::fetch));
+        });
+        return all;
+    }
+
+    /** How a call is handled whose user has quotas. */
+    @FunctionalInterface
+    private interface Limit {
+        void handle(UserQuota quota, LeaderCall call, CallContext context, ByteString request, ResponseSink sink);
+    }
+
+    private LeaderCall within(LeaderCall call, Limit limit) {
+        return (context, request, sink) -> {
+            Optional<UserQuota> quota = quotas.of(context);
+            if (quota.isEmpty()) {
+                call.handle(context, request, sink);
+            } else {
+                limit.handle(quota.get(), call, context, request, sink);
+            }
+        };
+    }
+
+    private void bring(UserQuota quota, LeaderCall call, CallContext context, ByteString request, ResponseSink sink) {
+        long nowNanos = timers.nanoTime();
+        Optional<UsedUp> usedUp = quota.usedUp(Direction.IN, nowNanos);
+        if (usedUp.isPresent()
+                && (usedUp.get().nanos() > patienceNanos(context, nowNanos)
+                        || !quota.mayWait(request.size(), waitingBytesMax))) {
+            sink.refuse(quota.refuse(usedUp.get().quota()));
+            return;
+        }
+        // Before the wait: the next one waits for this one, too, and so they keep their order.
+        quota.take(Direction.IN, messages(request), request.size(), nowNanos);
+        if (usedUp.isEmpty()) {
+            call.handle(context, request, sink);
+            return;
+        }
+        quota.slowed(usedUp.get().quota());
+        timers.schedule(usedUp.get().nanos(), () -> {
+            quota.waited(request.size());
+            handle(call, context, request, sink);
+        });
+    }
+
+    private void fetch(UserQuota quota, LeaderCall call, CallContext context, ByteString request, ResponseSink sink) {
+        long nowNanos = timers.nanoTime();
+        ResponseSink counting = new CountingSink(sink, quota, timers::nanoTime);
+        Optional<UsedUp> usedUp = quota.usedUp(Direction.OUT, nowNanos);
+        if (usedUp.isEmpty()) {
+            call.handle(context, request, counting);
+            return;
+        }
+        quota.slowed(usedUp.get().quota());
+        fetchLater(
+                quota,
+                usedUp.get(),
+                nowNanos + patienceNanos(context, nowNanos),
+                () -> handle(
+                        call, context.waited(context.waitedNanos() + timers.nanoTime() - nowNanos), request, counting),
+                sink);
+    }
+
+    /** Others may be served first. A consumer that is refused asks again at once: so it is refused late. */
+    private void fetchLater(UserQuota quota, UsedUp usedUp, long endNanos, Runnable serve, ResponseSink sink) {
+        long leftNanos = endNanos - timers.nanoTime();
+        if (leftNanos <= 0) {
+            sink.refuse(quota.refuse(usedUp.quota()));
+            return;
+        }
+        timers.schedule(Math.min(usedUp.nanos(), leftNanos), () -> {
+            if (!sink.cancelled()) {
+                quota.usedUp(Direction.OUT, timers.nanoTime())
+                        .ifPresentOrElse(still -> fetchLater(quota, still, endNanos, serve, sink), serve);
+            }
+        });
+    }
+
+    /** As long as the client waits. */
+    private static long patienceNanos(CallContext context, long nowNanos) {
+        return Math.max(0, context.deadlineNanos() - nowNanos - ANSWER_NANOS);
+    }
+
+    private static void handle(LeaderCall call, CallContext context, ByteString request, ResponseSink sink) {
+        try {
+            call.handle(context, request, sink);
+        } catch (RuntimeException e) {
+            log.error("throttled leader request failed clientId={}", context.clientId(), e);
+            sink.refuse(Code.INTERNAL_ERROR, "see the server's log");
+        }
+    }
+
+    private static int messages(ByteString request) {
+        int messages = 0;
+        try {
+            CodedInputStream in = request.newCodedInput();
+            for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+                messages += tag >>> 3 == MESSAGES ? 1 : 0;
+                in.skipField(tag);
+            }
+        } catch (IOException e) {
+            return Math.max(1, messages); // What takes the call says what is wrong with it.
+        }
+        return messages;
+    }
+}

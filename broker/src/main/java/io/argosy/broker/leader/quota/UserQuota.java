@@ -1,0 +1,171 @@
+package io.argosy.broker.leader.quota;
+
+import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.leader.quota.QuotaMeter.Counts;
+import io.argosy.proto.v2.Code;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.wire.access.Quota;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The quotas of one user, shared by all of its clients. Any thread. */
+public final class UserQuota {
+
+    private final String user;
+    private final Map<Quota, Long> limits;
+    private final Map<Quota, Rate> rates = new EnumMap<>(Quota.class);
+    private final Map<Quota, Counts> counts = new EnumMap<>(Quota.class);
+
+    /** Of batches that wait here for their turn. */
+    private final AtomicLong waitingBytes = new AtomicLong();
+
+    /** To this broker; guarded by itself. */
+    private final Set<ClientConnection> connections = new HashSet<>();
+
+    private final CountedNames topics = new CountedNames();
+    private final CountedNames groups = new CountedNames();
+
+    /** One that is used up, and for how long. */
+    public record UsedUp(Quota quota, long nanos) {}
+
+    /** @param limits of those quotas that the user has */
+    UserQuota(String user, Map<Quota, Long> limits, QuotaMeter meter, long nowNanos) {
+        this.user = user;
+        this.limits = Map.copyOf(limits);
+        limits.forEach((quota, limit) -> {
+            counts.put(quota, meter.of(user, quota));
+            if (quota.isRate()) {
+                rates.put(quota, new Rate(limit, nowNanos));
+            }
+        });
+    }
+
+    boolean has(Map<Quota, Long> others) {
+        return limits.equals(others);
+    }
+
+    /** Returns the limit; 0 if the user has none. */
+    long limit(Quota quota) {
+        return limits.getOrDefault(quota, 0L);
+    }
+
+    /** Returns the names that count toward {@link Quota#TOPICS} or {@link Quota#GROUPS}. */
+    CountedNames names(Quota quota) {
+        return quota == Quota.TOPICS ? topics : groups;
+    }
+
+    /** Rejects a new topic or consumer group. A retry does not help, so the status differs from {@link #refuse}. */
+    Refusal refuseCreation(Quota quota, String what) {
+        count(quota).refused().run();
+        return new Refusal(
+                Code.FORBIDDEN,
+                what + " cannot be created: user '" + user + "' has reached its quota " + quota.text(limit(quota))
+                        + "; delete unused ones, or ask an operator to run 'argosy user alter " + user + " --"
+                        + quota.label() + " N'");
+    }
+
+    /** Empty if messages may pass now. */
+    public Optional<UsedUp> usedUp(Direction direction, long nowNanos) {
+        long bytes = waitNanos(direction.bytes, nowNanos);
+        long messages = waitNanos(direction.messages, nowNanos);
+        if (bytes == 0 && messages == 0) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                bytes > messages ? new UsedUp(direction.bytes, bytes) : new UsedUp(direction.messages, messages));
+    }
+
+    /** The same for a stream, whose connection may be one too many. */
+    public Optional<UsedUp> usedUp(Direction direction, ClientConnection connection, long nowNanos) {
+        return admits(connection)
+                ? usedUp(direction, nowNanos)
+                : Optional.of(new UsedUp(Quota.CONNECTIONS, UserQuotas.PATIENCE_NANOS));
+    }
+
+    private long waitNanos(Quota quota, long nowNanos) {
+        Rate rate = rates.get(quota);
+        return rate == null ? 0 : rate.waitNanos(nowNanos);
+    }
+
+    /** Messages pass: those after them may have to wait. */
+    public void take(Direction direction, long messages, long bytes, long nowNanos) {
+        take(direction.messages, messages, nowNanos);
+        take(direction.bytes, bytes, nowNanos);
+    }
+
+    private void take(Quota quota, long amount, long nowNanos) {
+        Rate rate = rates.get(quota);
+        if (rate != null) {
+            rate.take(amount, nowNanos);
+        }
+    }
+
+    /** Whether a client of the user may use its connection: it counts from the first time until it ends. */
+    public boolean admits(ClientConnection connection) {
+        Long max = limits.get(Quota.CONNECTIONS);
+        if (max == null) {
+            return true;
+        }
+        synchronized (connections) {
+            if (connections.contains(connection)) {
+                return true;
+            }
+            if (connections.size() >= max) {
+                return false;
+            }
+            connections.add(connection);
+        }
+        connection.onClosed(() -> {
+            synchronized (connections) {
+                connections.remove(connection);
+            }
+        });
+        return true;
+    }
+
+    /**
+     * Whether batches may wait for their turn; then they count until {@link #waited}. One may always, however large it
+     * is.
+     *
+     * @param max of all that the user's clients have waiting
+     */
+    public boolean mayWait(long bytes, long max) {
+        long before = waitingBytes.getAndAdd(bytes);
+        if (before > 0 && before + bytes > max) {
+            waitingBytes.addAndGet(-bytes);
+            return false;
+        }
+        return true;
+    }
+
+    public void waited(long bytes) {
+        waitingBytes.addAndGet(-bytes);
+    }
+
+    /** Something waits because of this quota. */
+    public void slowed(Quota quota) {
+        count(quota).slowed().run();
+    }
+
+    /** Something is refused because of this quota. */
+    public Refusal refuse(Quota quota) {
+        count(quota).refused().run();
+        return new Refusal(
+                Code.TOO_MANY_REQUESTS,
+                "user '" + user + "' " + Quota.USED_UP + " " + quota.text(limits.getOrDefault(quota, 0L))
+                        + "; try later, or an operator raises it with 'argosy user alter " + user + " --"
+                        + quota.label() + " N'");
+    }
+
+    private Counts count(Quota quota) {
+        Counts known = counts.get(quota);
+        if (known == null) {
+            throw new IllegalArgumentException("user " + user + " has no quota " + quota.label());
+        }
+        return known;
+    }
+}

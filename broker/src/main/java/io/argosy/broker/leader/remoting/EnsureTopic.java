@@ -1,0 +1,59 @@
+package io.argosy.broker.leader.remoting;
+
+import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.leader.core.LeaderCall;
+import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.leader.publish.TopicDoor;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.EnsureTopicRequest;
+import io.argosy.proto.v1.EnsureTopicResponse;
+import io.argosy.proto.v2.Code;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.Statuses;
+
+/**
+ * EnsureTopic at the leader: creates a topic under the conditions of a first send, but with the number of queues that
+ * the producer asks for. It never changes an existing topic.
+ */
+public final class EnsureTopic implements LeaderCall.OfRequest<EnsureTopicRequest> {
+
+    /** All topics of a broker group share one queue limit, so only operators can create larger topics. */
+    static final int QUEUES_MAX = 64;
+
+    private final TopicDoor topics;
+
+    public EnsureTopic(TopicDoor topics) {
+        this.topics = topics;
+    }
+
+    @Override
+    public void handle(CallContext context, EnsureTopicRequest request, ResponseSink sink) {
+        String name = request.getTopic().getName();
+        int queueCount = request.getQueueCount();
+        if (queueCount < 1 || queueCount > QUEUES_MAX) {
+            throw new Refusal(Code.BAD_REQUEST, "a producer can create a topic with 1 to " + QUEUES_MAX + " queues");
+        }
+        if (!ResourceNames.creatableBySend(name)) {
+            throw new Refusal(Code.ILLEGAL_TOPIC, "only the broker creates retry and dead-letter topics");
+        }
+        topics.find(context, name, TopicType.NORMAL, queueCount, outcome -> {
+            if (!(outcome instanceof Outcome.Done<TopicView> found)) {
+                outcome.end(sink);
+            } else if (found.result().queueCount() != queueCount) {
+                sink.refuse(
+                        Code.BAD_REQUEST,
+                        "topic " + name + " already exists with "
+                                + found.result().queueCount() + " queues, and a producer cannot change that");
+            } else {
+                sink.next(EnsureTopicResponse.newBuilder()
+                        .setStatus(Statuses.OK)
+                        .build()
+                        .toByteString());
+                sink.complete();
+            }
+        });
+    }
+}

@@ -1,0 +1,118 @@
+package io.argosy.broker.leader.remoting;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The remoting consumers of one consumer group at one moment, divided into {@link MemberSet}s (ADR 36). Immutable.
+ *
+ * <p>A client divides the queues of each of its topics by the one member list that it gets. Members whose subscriptions
+ * may match the same message are therefore in one set, so that no message is delivered twice. All other members are in
+ * different sets, so that every set reads all queues. Broadcasting consumers divide nothing and are in no set.
+ */
+final class GroupMembership {
+
+    static final GroupMembership EMPTY = new GroupMembership(List.of());
+
+    /** Subscriptions are compared in pairs. A group with more distinct subscriptions is one set. */
+    static final int SUBSCRIPTIONS_MAX = 16;
+
+    private final List<Member> members;
+    private final List<MemberSet> sets;
+    private final Set<String> topics = new HashSet<>();
+    private final Map<String, String> idOfClient = new HashMap<>();
+    private final Map<String, MemberSet> setOfId = new HashMap<>();
+
+    GroupMembership(Collection<Member> connections) {
+        members = connections.stream()
+                .sorted(Comparator.comparing(Member::id).thenComparing(Member::address))
+                .toList();
+        Map<MemberSubscription, List<String>> subscribers = new LinkedHashMap<>();
+        for (Member member : members) {
+            topics.addAll(member.subscription().filters().keySet());
+            if (!member.isAssumed()) {
+                idOfClient.put(member.client(), member.id());
+            }
+            if (!member.mode().getBroadcasting()) {
+                subscribers
+                        .computeIfAbsent(member.subscription(), first -> new ArrayList<>())
+                        .add(member.id());
+            }
+        }
+        sets = divide(subscribers.entrySet().stream()
+                .map(each -> new MemberSet(each.getValue().stream().distinct().toList(), List.of(each.getKey())))
+                .toList());
+        sets.forEach(set -> set.ids().forEach(id -> setOfId.put(id, set)));
+    }
+
+    /** @param parts one for each distinct subscription */
+    private static List<MemberSet> divide(List<MemberSet> parts) {
+        if (parts.size() > SUBSCRIPTIONS_MAX) {
+            return List.of(union(parts));
+        }
+        List<MemberSet> sets = new ArrayList<>();
+        for (MemberSet part : parts) {
+            // A member has two subscriptions while a change of its subscription reaches the replicas.
+            Set<String> ids = Set.copyOf(part.ids());
+            List<MemberSet> linked = new ArrayList<>(sets);
+            linked.removeIf(set -> !set.overlaps(part) && set.ids().stream().noneMatch(ids::contains));
+            sets.removeAll(linked);
+            linked.add(part);
+            sets.add(union(linked));
+        }
+        return List.copyOf(sets);
+    }
+
+    private static MemberSet union(List<MemberSet> parts) {
+        return new MemberSet(
+                parts.stream()
+                        .flatMap(part -> part.ids().stream())
+                        .distinct()
+                        .sorted()
+                        .toList(),
+                parts.stream().flatMap(part -> part.subscriptions().stream()).toList());
+    }
+
+    /** Returns all connections, sorted by member id. */
+    List<Member> members() {
+        return members;
+    }
+
+    List<MemberSet> sets() {
+        return sets;
+    }
+
+    boolean isDivided() {
+        return sets.size() > 1;
+    }
+
+    Set<String> topics() {
+        return Collections.unmodifiableSet(topics);
+    }
+
+    boolean reads(String topic) {
+        return topics.contains(topic);
+    }
+
+    Optional<String> idOf(String client) {
+        return Optional.ofNullable(idOfClient.get(client));
+    }
+
+    Optional<MemberSet> setOf(String id) {
+        return Optional.ofNullable(setOfId.get(id));
+    }
+
+    /** Returns the member list for a consumer. An unknown caller, with an empty id, gets the members of all sets. */
+    List<String> peersOf(String id) {
+        return id.isEmpty() ? union(sets).ids() : setOf(id).map(MemberSet::ids).orElse(List.of(id));
+    }
+}

@@ -1,0 +1,34 @@
+package io.argosy.broker.leader.remoting;
+
+import io.argosy.proto.v1.ConsumerMode;
+import io.argosy.proto.v1.WatchMembersRequest;
+
+/**
+ * One connection of a remoting consumer. A consumer has a connection to each replica.
+ *
+ * @param id the client id by which consumers assign queues among themselves
+ * @param client the key that its calls carry; empty if the member is only {@link #assumed}
+ * @param replicaId that holds the connection; 0 if that is unknown
+ */
+record Member(
+        String id, String client, MemberSubscription subscription, ConsumerMode mode, int replicaId, String address) {
+
+    static Member of(String client, WatchMembersRequest request) {
+        return new Member(
+                request.getMember(),
+                client,
+                MemberSubscription.of(request),
+                request.getMode(),
+                request.getReplicaId(),
+                request.getAddress());
+    }
+
+    /** Returns a member that shared queues with this one under the previous leader, and has not called yet. */
+    Member assumed(String peerId) {
+        return new Member(peerId, "", subscription, mode, 0, "");
+    }
+
+    boolean isAssumed() {
+        return client.isEmpty();
+    }
+}

@@ -1,0 +1,119 @@
+package io.argosy.broker.leader.remoting;
+
+import io.argosy.proto.v1.FilterSummary;
+import io.argosy.proto.v1.MemberConflict;
+import io.argosy.proto.v1.MemberConflict.Kind;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Finds the setup mistakes among the remoting consumers of a consumer group. */
+final class MemberConflicts {
+
+    private static final int CONFLICTS_MAX = 20;
+
+    private static final int TOPICS_SHOWN_MAX = 3;
+
+    private record Connection(String id, int replicaId) {}
+
+    private MemberConflicts() {}
+
+    /** Returns one pair of members for each mistake, the mistakes that lose messages first. */
+    static List<MemberConflict> of(GroupMembership group) {
+        List<Member> members = group.members().stream()
+                .filter(member -> !member.isAssumed() && !member.mode().getBroadcasting())
+                .toList();
+        // The set's first id stands for the set.
+        Map<String, List<Member>> bySet = new LinkedHashMap<>();
+        for (Member member : members) {
+            if (!member.subscription().filters().isEmpty()) {
+                bySet.computeIfAbsent(group.peersOf(member.id()).get(0), first -> new ArrayList<>())
+                        .add(member);
+            }
+        }
+        List<MemberConflict> conflicts = new ArrayList<>();
+        bySet.values().forEach(set -> conflicts.addAll(withinSet(set)));
+        conflicts.addAll(sameIds(members));
+        List<Member> firsts = bySet.values().stream().map(set -> set.get(0)).toList();
+        for (int i = 1; i < firsts.size(); i++) {
+            conflicts.add(between(Kind.DISJOINT_SUBSCRIPTIONS, "", firsts.get(0), firsts.get(i))
+                    .setDetail(text(firsts.get(0).subscription()))
+                    .setOtherDetail(text(firsts.get(i).subscription()))
+                    .build());
+        }
+        return conflicts.stream().limit(CONFLICTS_MAX).toList();
+    }
+
+    /** A client has only one connection to a replica. */
+    private static List<MemberConflict> sameIds(List<Member> members) {
+        Map<Connection, Member> seen = new HashMap<>();
+        Map<String, MemberConflict> byId = new LinkedHashMap<>();
+        for (Member member : members) {
+            Member first = seen.putIfAbsent(new Connection(member.id(), member.replicaId()), member);
+            if (first != null && member.replicaId() != 0 && !first.address().equals(member.address())) {
+                byId.putIfAbsent(
+                        member.id(),
+                        between(Kind.SAME_CLIENT_ID, "", first, member)
+                                .setDetail(first.address())
+                                .setOtherDetail(member.address())
+                                .build());
+            }
+        }
+        return List.copyOf(byId.values());
+    }
+
+    /** Each difference within a set is also a difference from its first member. Returns one for each topic. */
+    private static List<MemberConflict> withinSet(List<Member> set) {
+        Map<String, MemberConflict> byTopic = new TreeMap<>();
+        Member first = set.get(0);
+        for (Member member : set) {
+            if (byTopic.size() < CONFLICTS_MAX && !member.id().equals(first.id())) {
+                compare(first, member, byTopic);
+                compare(member, first, byTopic);
+            }
+        }
+        return List.copyOf(byTopic.values());
+    }
+
+    private static void compare(Member one, Member other, Map<String, MemberConflict> byTopic) {
+        one.subscription().filters().forEach((topic, filter) -> {
+            FilterSummary theirs = other.subscription().filters().get(topic);
+            if (theirs == null) {
+                byTopic.putIfAbsent(
+                        topic, between(Kind.DIFFERENT_TOPICS, topic, one, other).build());
+            } else if (!theirs.equals(filter)) {
+                byTopic.put(
+                        topic,
+                        between(Kind.DIFFERENT_FILTERS, topic, other, one)
+                                .setDetail(text(theirs))
+                                .setOtherDetail(text(filter))
+                                .build());
+            }
+        });
+    }
+
+    private static MemberConflict.Builder between(Kind kind, String topic, Member one, Member other) {
+        return MemberConflict.newBuilder()
+                .setKind(kind)
+                .setTopic(topic)
+                .setClientId(one.id())
+                .setOtherClientId(other.id());
+    }
+
+    private static String text(FilterSummary filter) {
+        return (filter.getSql() ? "SQL " : "tags ") + filter.getText();
+    }
+
+    private static String text(MemberSubscription subscription) {
+        return subscription.filters().entrySet().stream()
+                        .sorted(Map.Entry.comparingByKey())
+                        .limit(TOPICS_SHOWN_MAX)
+                        .map(topic -> topic.getKey() + " (" + text(topic.getValue()) + ")")
+                        .collect(Collectors.joining(", "))
+                + (subscription.filters().size() > TOPICS_SHOWN_MAX ? ", ..." : "");
+    }
+}

@@ -1,0 +1,28 @@
+package io.argosy.broker.leader.remoting;
+
+import java.util.List;
+
+/**
+ * Members of a consumer group that divide the queues among themselves.
+ *
+ * @param ids sorted, without duplicates
+ * @param subscriptions of these members, without duplicates
+ */
+record MemberSet(List<String> ids, List<MemberSubscription> subscriptions) {
+
+    MemberSet {
+        ids = List.copyOf(ids);
+        subscriptions = List.copyOf(subscriptions);
+    }
+
+    /** Returns whether the two compete for messages. Sets of one group at one moment never do. */
+    boolean overlaps(MemberSet other) {
+        return Math.max(subscriptions.size(), other.subscriptions.size()) > GroupMembership.SUBSCRIPTIONS_MAX
+                || subscriptions.stream()
+                        .anyMatch(own -> other.subscriptions.stream().anyMatch(own::overlaps));
+    }
+
+    boolean mayMatch(String topic, String tag) {
+        return subscriptions.stream().anyMatch(subscription -> subscription.mayMatch(topic, tag));
+    }
+}

@@ -1,0 +1,78 @@
+package io.argosy.broker.leader.remoting;
+
+import io.argosy.proto.v1.FilterSummary;
+import io.argosy.proto.v1.WatchMembersRequest;
+import io.argosy.server.remoting.FilterSummaries;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * The topics and filters of one remoting consumer.
+ *
+ * @param filters by topic; empty for a pull consumer that takes queues without subscribing, which may read anything
+ */
+record MemberSubscription(Map<String, FilterSummary> filters) {
+
+    /** Topics plus tags. A larger subscription overlaps every other one, which bounds the cost of a comparison. */
+    static final int SIZE_MAX = 256;
+
+    MemberSubscription {
+        filters = Map.copyOf(filters);
+    }
+
+    static MemberSubscription of(WatchMembersRequest request) {
+        Map<String, FilterSummary> filters = new HashMap<>();
+        for (int i = 0; i < request.getTopicsCount(); i++) {
+            filters.put(
+                    request.getTopics(i).getName(),
+                    i < request.getFiltersCount() ? request.getFilters(i) : FilterSummaries.ALL);
+        }
+        return new MemberSubscription(filters);
+    }
+
+    /** Returns false only if no message can match both subscriptions. Takes at most a few times {@link #SIZE_MAX} steps. */
+    boolean overlaps(MemberSubscription other) {
+        return !isComparable()
+                || !other.isComparable()
+                || filters.entrySet().stream().anyMatch(own -> {
+                    FilterSummary theirs = other.filters.get(own.getKey());
+                    return theirs != null && overlap(own.getValue(), theirs);
+                });
+    }
+
+    private boolean isComparable() {
+        int size = filters.size();
+        if (size == 0 || size > SIZE_MAX) {
+            return false;
+        }
+        for (FilterSummary filter : filters.values()) {
+            size += filter.getTagHashesCount();
+        }
+        return size <= SIZE_MAX;
+    }
+
+    /** The hashes are sorted. */
+    private static boolean overlap(FilterSummary one, FilterSummary other) {
+        int i = 0;
+        int j = 0;
+        while (i < one.getTagHashesCount() && j < other.getTagHashesCount()) {
+            int order = Integer.compare(one.getTagHashes(i), other.getTagHashes(j));
+            if (order == 0) {
+                return true;
+            }
+            if (order < 0) {
+                i++;
+            } else {
+                j++;
+            }
+        }
+        return one.getTagHashesCount() == 0 || other.getTagHashesCount() == 0;
+    }
+
+    /** Returns whether a message with this topic and tag may match. */
+    boolean mayMatch(String topic, String tag) {
+        FilterSummary filter = filters.get(topic);
+        return filter != null
+                && (filter.getTagHashesCount() == 0 || filter.getTagHashesList().contains(tag.hashCode()));
+    }
+}

@@ -1,0 +1,163 @@
+package io.argosy.broker.leader.remoting;
+
+import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.leader.core.LeaderCall;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.leader.core.Timers;
+import io.argosy.broker.leader.core.TopicUse;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.ClassicQueue;
+import io.argosy.proto.v1.LockQueuesRequest;
+import io.argosy.proto.v1.LockQueuesResponse;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.Statuses;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * LockQueues at the leader: classic consumers that need order read a queue only while they alone have it. They ask
+ * again every 20 s. A new leader knows of no locks; the members of a group have not changed by that, and each asks for
+ * its own queues. Each {@link MemberSet} has its own lock on a queue, because the sets read different messages. On the thread of the timers.
+ */
+public final class QueueLocks implements LeaderCall.OfRequest<LockQueuesRequest> {
+
+    /** As official servers. */
+    static final Duration HELD = Duration.ofSeconds(60);
+
+    /** Locks of all consumer groups; each takes about 200 bytes. */
+    static final int LOCKS_MAX = 200_000;
+
+    /** A lock counts once more for each multiple of this length in its owner's client ID. */
+    private static final int SLOT_CHARS = 256;
+
+    private static final long SWEEP_NANOS = Duration.ofMinutes(1).toNanos();
+
+    private record Key(String group, String topic, int queueId) {}
+
+    /** @param set empty if the leader does not know the member */
+    private record Owner(String member, Optional<MemberSet> set, long untilNanos, ByteBudget share) {
+
+        int slots() {
+            return 1 + member.length() / SLOT_CHARS;
+        }
+
+        boolean excludes(Owner other) {
+            return !member.equals(other.member)
+                    && (set.isEmpty() || other.set.isEmpty() || set.get().overlaps(other.set.get()));
+        }
+    }
+
+    private final TopicUse uses;
+    private final Leadership leadership;
+    private final Timers timers;
+    private final RemotingGroups groups;
+    private final Map<Key, List<Owner>> owners = new HashMap<>();
+    private final ByteBudget slots = new ByteBudget(LOCKS_MAX, 0);
+    private long term;
+    private long sweptNanos;
+
+    public QueueLocks(TopicUse uses, Leadership leadership, Timers timers, RemotingGroups groups) {
+        this.groups = groups;
+        this.uses = uses;
+        this.leadership = leadership;
+        this.timers = timers;
+        this.sweptNanos = timers.nanoTime();
+    }
+
+    @Override
+    public void handle(CallContext context, LockQueuesRequest request, ResponseSink sink) {
+        String group = uses.group(context, request.getGroup().getName());
+        Set<Integer> there = new HashSet<>();
+        for (int i = 0; i < request.getQueuesCount(); i++) {
+            if (isThere(context, group, request.getQueues(i))) {
+                there.add(i);
+            }
+        }
+        ByteBudget share = slots.of(context.identity().user());
+        Timers.Handle unused = timers.schedule(0, () -> serve(share, group, request, there, sink));
+    }
+
+    /** Else clients could fill the memory with locks. */
+    private boolean isThere(CallContext context, String group, ClassicQueue queue) {
+        String name = queue.getTopic().getName();
+        Optional<TopicView> topic = uses.find(context, TopicUse.Use.SETTLE, name);
+        // Consumers lock the queue for what fails before anything has.
+        return topic.map(found -> found.hasQueue(queue.getQueueId()))
+                .orElse(name.equals(ResourceNames.RETRY_PREFIX + group) && queue.getQueueId() == 0);
+    }
+
+    /** @param there numbers of the queues in the request that exist */
+    private void serve(
+            ByteBudget share, String group, LockQueuesRequest request, Set<Integer> there, ResponseSink sink) {
+        Leadership.View view = leadership.view();
+        if (!view.self()) {
+            sink.notLeader();
+            return;
+        }
+        long nowNanos = timers.nanoTime();
+        Predicate<Owner> expired = owner -> owner.untilNanos - nowNanos <= 0;
+        if (view.term() != term) {
+            term = view.term();
+            releaseEverywhere(owner -> true);
+        }
+        if (nowNanos - sweptNanos > SWEEP_NANOS) {
+            sweptNanos = nowNanos;
+            releaseEverywhere(expired);
+        }
+        Owner caller = new Owner(
+                request.getMember(),
+                groups.membership(group).setOf(request.getMember()),
+                nowNanos + HELD.toNanos(),
+                share);
+        // All queues that one request locked have the same owner, which is compared only once.
+        IdentityHashMap<Owner, Boolean> excluded = new IdentityHashMap<>();
+        Predicate<Owner> excludes = owner -> excluded.computeIfAbsent(owner, caller::excludes);
+        LockQueuesResponse.Builder response = LockQueuesResponse.newBuilder().setStatus(Statuses.OK);
+        for (int i = 0; i < request.getQueuesCount(); i++) {
+            Key key = new Key(
+                    group,
+                    request.getQueues(i).getTopic().getName(),
+                    request.getQueues(i).getQueueId());
+            List<Owner> holders = new ArrayList<>(owners.getOrDefault(key, List.of()));
+            release(holders, expired);
+            boolean renews = release(holders, owner -> owner.member.equals(caller.member));
+            // A consumer that has a queue keeps it, even if its user's share has shrunk since.
+            if (!request.getUnlock()
+                    && there.contains(i)
+                    && holders.stream().noneMatch(excludes)
+                    && (renews || !share.isFull())) {
+                share.takeAnyway(caller.slots());
+                holders.add(caller);
+                response.addLocked(i);
+            }
+            if (holders.isEmpty()) {
+                owners.remove(key);
+            } else {
+                owners.put(key, holders);
+            }
+        }
+        sink.next(response.build().toByteString());
+        sink.complete();
+    }
+
+    private void releaseEverywhere(Predicate<Owner> chosen) {
+        owners.values().forEach(holders -> release(holders, chosen));
+        owners.values().removeIf(List::isEmpty);
+    }
+
+    /** Removes the chosen owners and frees their slots. Returns whether there were any. */
+    private static boolean release(List<Owner> holders, Predicate<Owner> chosen) {
+        holders.stream().filter(chosen).forEach(owner -> owner.share.giveBack(owner.slots()));
+        return holders.removeIf(chosen);
+    }
+}

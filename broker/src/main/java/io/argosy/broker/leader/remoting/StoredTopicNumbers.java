@@ -1,0 +1,29 @@
+package io.argosy.broker.leader.remoting;
+
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.topic.Topics;
+import io.argosy.server.remoting.TopicNumbers;
+import java.util.Optional;
+
+/** The numbers of the topics that this replica has applied, for offset IDs. */
+public record StoredTopicNumbers(String brokerGroup, Topics topics, FeatureLevel features) implements TopicNumbers {
+
+    @Override
+    public boolean areEnabled() {
+        return features.isOn(Feature.OFFSET_IDS_WITH_TOPIC);
+    }
+
+    @Override
+    public int numberOf(String topic) {
+        return topics.topic(topic)
+                .map(found -> TopicNumbers.number(brokerGroup, found.topicId()))
+                .orElse(UNKNOWN);
+    }
+
+    @Override
+    public Optional<String> topicOf(int number) {
+        return topics.topic(TopicNumbers.topicId(brokerGroup, number)).map(TopicView::name);
+    }
+}

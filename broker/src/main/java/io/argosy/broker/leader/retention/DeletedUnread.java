@@ -1,0 +1,126 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.state.group.GroupViews;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.topic.Topics;
+import io.argosy.wire.name.ShownName;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports which messages were deleted before a group had read them: to operators, on request, and in the leader's log.
+ * Consumers do not notice; they get the next messages.
+ */
+public final class DeletedUnread {
+
+    private static final Logger log = LoggerFactory.getLogger(DeletedUnread.class);
+
+    /** Between looks: each walks through the queues of all groups. */
+    static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** Between warnings of one group and topic: a group that is no longer used would fill the log. */
+    static final long WARN_NANOS = TimeUnit.HOURS.toNanos(1);
+
+    /** @param messages of the topic that were deleted before the group had read them, as far as this replica knows */
+    public record Loss(String group, TopicView topic, long messages) {
+        private Key key() {
+            return new Key(group, topic.topicId());
+        }
+    }
+
+    private record Key(String group, int topicId) {}
+
+    private record Warning(long atNanos, long messages) {}
+
+    private final GroupViews groups;
+    private final Topics topics;
+    private final LongSupplier deletions;
+    private final LongSupplier nanoClock;
+
+    private volatile List<Loss> losses = List.of();
+
+    // Of the thread that looks.
+    private final Map<Key, Warning> warnings = new HashMap<>();
+    private long seenDeletions;
+    private long nextLookNanos;
+
+    /**
+     * @param deletions changes whenever messages were deleted; 0 if none ever was
+     * @param nanoClock monotonic
+     */
+    public DeletedUnread(GroupViews groups, Topics topics, LongSupplier deletions, LongSupplier nanoClock) {
+        this.groups = groups;
+        this.topics = topics;
+        this.deletions = deletions;
+        this.nanoClock = nanoClock;
+        this.nextLookNanos = nanoClock.getAsLong();
+    }
+
+    /** As of the last look, the largest first. Any thread. */
+    public List<Loss> losses() {
+        return losses;
+    }
+
+    /**
+     * Looks again if messages were deleted since. One thread, which may wait for the store.
+     *
+     * @param leading one replica of the group warns, all count
+     * @return what it warned of
+     */
+    List<Loss> look(boolean leading) {
+        long nowNanos = nanoClock.getAsLong();
+        long deletionsNow = deletions.getAsLong();
+        if (deletionsNow == seenDeletions || nowNanos - nextLookNanos < 0) {
+            return List.of();
+        }
+        nextLookNanos = nowNanos + LOOK_NANOS;
+        seenDeletions = deletionsNow;
+        losses = find();
+        warnings.keySet().retainAll(losses.stream().map(Loss::key).collect(Collectors.toSet()));
+        List<Loss> news =
+                leading ? losses.stream().filter(loss -> isNews(loss, nowNanos)).toList() : List.of();
+        news.forEach(loss -> warn(loss, nowNanos));
+        return news;
+    }
+
+    private List<Loss> find() {
+        List<Loss> found = new ArrayList<>();
+        for (String group : groups.groups()) {
+            Map<Integer, Long> byTopic = new TreeMap<>();
+            groups.group(group)
+                    .ifPresent(view -> view.queues().stream()
+                            .filter(queue -> queue.deletedUnread() > 0)
+                            .forEach(queue -> byTopic.merge(queue.topicId(), queue.deletedUnread(), Long::sum)));
+            byTopic.forEach((topicId, messages) ->
+                    topics.topic(topicId).ifPresent(topic -> found.add(new Loss(group, topic, messages))));
+        }
+        found.sort(Comparator.comparingLong(Loss::messages).reversed());
+        return List.copyOf(found);
+    }
+
+    private boolean isNews(Loss loss, long nowNanos) {
+        Warning last = warnings.get(loss.key());
+        return last == null || (loss.messages > last.messages && nowNanos - last.atNanos >= WARN_NANOS);
+    }
+
+    private void warn(Loss loss, long nowNanos) {
+        warnings.put(loss.key(), new Warning(nowNanos, loss.messages));
+        log.warn(
+                "messages were deleted that a group had not read group={} topic={} messages={}; if the"
+                        + " group is still needed, start more of its consumers, raise raft.maxBytes or increase the"
+                        + " topic's retention; run 'argosy group describe {}' to see its lag",
+                loss.group,
+                loss.topic.name(),
+                loss.messages,
+                ShownName.last(loss.group));
+    }
+}

@@ -1,0 +1,72 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.leader.core.Proposals;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ResolveDeletion;
+import java.time.InstantSource;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Ends deleted topics and consumer groups whose day is over. {@link #check} belongs to one thread. */
+public final class DeletionsDue {
+
+    private static final Logger log = LoggerFactory.getLogger(DeletionsDue.class);
+
+    private static final long LOOK_MILLIS = 10_000;
+
+    /** Of each kind, in one look. */
+    private static final int ENDS_MAX = 500;
+
+    private final ReplicatedState state;
+    private final Proposals proposals;
+    private final BooleanSupplier active;
+    private final InstantSource clock;
+    private final AtomicInteger underWay = new AtomicInteger();
+    private long lookedMillis;
+
+    /** @param active whether this replica leads, and would know if its clock were wrong */
+    public DeletionsDue(ReplicatedState state, Proposals proposals, BooleanSupplier active, InstantSource clock) {
+        this.state = state;
+        this.proposals = proposals;
+        this.active = active;
+        this.clock = clock;
+    }
+
+    /** Looks every ten seconds, however often it is called. */
+    public void check() {
+        long now = clock.millis();
+        if (Math.abs(now - lookedMillis) < LOOK_MILLIS || underWay.get() > 0 || !active.getAsBoolean()) {
+            return;
+        }
+        lookedMillis = now;
+        state.topics()
+                .deleted()
+                .takeWhile(topic -> topic.deletedUntilMillis() <= now)
+                .limit(ENDS_MAX)
+                .forEach(topic -> end(
+                        "topic",
+                        topic.name(),
+                        ResolveDeletion.purgeTopic(now, topic.topicId(), topic.deletedUntilMillis())));
+        state.progress().deleted().stream()
+                .filter(group -> group.untilMillis() <= now)
+                .limit(ENDS_MAX)
+                .forEach(group -> end(
+                        "consumer group",
+                        group.name(),
+                        ResolveDeletion.purgeGroup(now, group.groupId(), group.untilMillis())));
+    }
+
+    /** What fails is tried again with the next look. */
+    private void end(String kind, String name, Command command) {
+        underWay.incrementAndGet();
+        proposals.propose(command, outcome -> {
+            underWay.decrementAndGet();
+            if (outcome.isDone()) {
+                log.info("the restore period of a deleted {} has expired name={}", kind, name);
+            }
+        });
+    }
+}

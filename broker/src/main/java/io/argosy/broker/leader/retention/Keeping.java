@@ -1,0 +1,150 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.leader.core.Proposals;
+import io.argosy.broker.state.command.HoldCompact;
+import io.argosy.broker.state.command.Keep;
+import io.argosy.broker.state.pending.HeldBatch;
+import io.argosy.broker.state.pending.WaitingBodies;
+import io.argosy.broker.state.pending.WaitingMessage;
+import io.argosy.broker.state.pending.WaitingMessages;
+import io.argosy.broker.state.store.StoreClosedException;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Before a trim, the leader moves what still waits in that part of the log into the state. One entry is under way at a
+ * time, so that producers and consumers go on beside it.
+ *
+ * @param workers may read the state and the log
+ */
+public record Keeping(
+        Proposals proposals, WaitingMessages waiting, WaitingBodies bodies, Executor workers, InstantSource clock) {
+
+    private static final Logger log = LoggerFactory.getLogger(Keeping.class);
+
+    /** An entry ends with the message or the compact batch with which it brings so much into the state. */
+    private static final long ENTRY_BYTES = 2 << 20;
+
+    /** A batch is applied at once. One that would bring more into the state is kept as single messages. */
+    private static final long BATCH_SINGLES_BYTES_MAX = 32 << 20;
+
+    /**
+     * Keeps what waits in the entries from the first index to the second, both included. May wait for the disk.
+     *
+     * @param bytesMax it stops once it has written so much to the log, but not before the first message or batch
+     * @param then called once, on any thread that may read the state, with the index up to which nothing waits in the
+     *     log any more: the second one, unless it had to stop
+     */
+    void keep(long fromIndex, long upToIndex, long bytesMax, LongConsumer then) {
+        Step step = new Step(upToIndex, Math.max(1, bytesMax));
+        try {
+            waiting.scanInLog(fromIndex, upToIndex + 1, step::add);
+        } catch (StoreClosedException e) {
+            throw e;
+        } catch (RuntimeException e) {
+            log.error(
+                    "cannot trim the log past unreadable delayed or half messages. If no replica has them,"
+                            + " find them with 'argosy timer list' and 'argosy txn list', then cancel them or roll them"
+                            + " back reason={}",
+                    e.toString());
+            step.clearUpTo = Math.min(step.clearUpTo, Math.max(fromIndex, step.readingIndex) - 1);
+        }
+        if (step.bytes == 0) {
+            then.accept(step.clearUpTo);
+            return;
+        }
+        long clearBefore = step.firstIndex - 1;
+        long clearAfter = step.clearUpTo;
+        long bytesLeft = bytesMax - step.bytes;
+        proposals.propose(
+                new Keep(clock.millis(), step.messages, step.batches),
+                outcome -> workers.execute(() -> {
+                    if (!outcome.isDone()) {
+                        log.warn(
+                                "cannot trim the log past delayed or half messages, retrying at the next check result={}",
+                                outcome);
+                    }
+                    if (outcome.isDone() && clearAfter < upToIndex && bytesLeft > 0) {
+                        keep(clearAfter + 1, upToIndex, bytesLeft, then);
+                    } else {
+                        then.accept(outcome.isDone() ? clearAfter : clearBefore);
+                    }
+                }));
+    }
+
+    /**
+     * What one KEEP carries. A compact batch goes as it is, or as those of its messages that still wait: whichever is
+     * smaller. So a KEEP is never much larger than the entries that it frees.
+     */
+    private final class Step {
+
+        private final long bytesMax;
+        private final List<Keep.Message> messages = new ArrayList<>();
+        private final List<Keep.Batch> batches = new ArrayList<>();
+        /** In the log. */
+        private long bytes;
+
+        private long stateBytes;
+        private long firstIndex = Long.MAX_VALUE;
+        /** Once the messages are kept, nothing waits in the log up to here. */
+        private long clearUpTo;
+
+        // Of the entry that is being read.
+        private long readingIndex;
+        private @Nullable HeldBatch reading;
+        private Optional<HoldCompact> compact = Optional.empty();
+        private int messagesBefore;
+        private long bytesBefore;
+        private boolean takenWhole;
+
+        Step(long upToIndex, long bytesMax) {
+            this.clearUpTo = upToIndex;
+            this.bytesMax = bytesMax;
+        }
+
+        /** False if it is left for the next one. */
+        boolean add(WaitingMessage message) {
+            boolean sameEntry = message.logIndex() == readingIndex;
+            // Never inside a compact batch: each part of it could be smaller than the batch, and all together larger.
+            if ((bytes >= bytesMax || stateBytes >= ENTRY_BYTES) && !(sameEntry && compact.isPresent())) {
+                clearUpTo = message.logIndex() - 1;
+                return false;
+            }
+            HeldBatch batch = sameEntry && reading != null ? reading : read(message.logIndex());
+            if (takenWhole) {
+                return true;
+            }
+            WaitingMessage whole = WaitingBodies.whole(message, batch);
+            messages.add(new Keep.Message(whole.ticket(), whole.tagHash(), whole.bytes()));
+            bytes += Keep.MESSAGE_OVERHEAD_BYTES + whole.bytes().remaining();
+            stateBytes += Keep.MESSAGE_OVERHEAD_BYTES + whole.bytes().remaining();
+            if (compact.isPresent() && bytes - bytesBefore > batch.sizeBytes()) {
+                messages.subList(messagesBefore, messages.size()).clear();
+                batches.add(new Keep.Batch(readingIndex, compact.get()));
+                stateBytes += batch.singlesBytes() - (bytes - bytesBefore);
+                bytes = bytesBefore + batch.sizeBytes();
+                takenWhole = true;
+            }
+            return true;
+        }
+
+        private HeldBatch read(long logIndex) {
+            readingIndex = logIndex;
+            HeldBatch batch = bodies.batch(logIndex);
+            reading = batch;
+            compact = batch.compactCommand().filter(any -> batch.singlesBytes() <= BATCH_SINGLES_BYTES_MAX);
+            firstIndex = Math.min(firstIndex, logIndex);
+            messagesBefore = messages.size();
+            bytesBefore = bytes;
+            takenWhole = false;
+            return batch;
+        }
+    }
+}

@@ -1,0 +1,376 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.leader.core.Proposals;
+import io.argosy.broker.leader.publish.WriteGate;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.store.BrokerStateMachine;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.topic.TopicTable.RetentionRange;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.raft.Entry;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.RaftNode;
+import io.argosy.raft.RaftNode.DamagedEntryException;
+import io.argosy.raft.RaftNode.LogReader;
+import io.argosy.raft.RaftNode.TrimmedException;
+import io.argosy.raft.RaftStatus;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the log from growing for ever. {@link #check} is called every few seconds, and whenever {@link
+ * #isCheckDueAfter} says so, on a thread that may wait for the disk; the rest is for any thread. The leader proposes
+ * trims, so that all replicas hide the same messages (D11); each replica drops files for itself.
+ *
+ * <p>The log drops whole segments, and those of the replicas do not end at the same entries. So a trim by size takes
+ * one more than it must.
+ */
+public final class Retention implements WriteGate {
+
+    private static final Logger log = LoggerFactory.getLogger(Retention.class);
+
+    /** Down to this far below the share that started a trim. */
+    private static final double MARGIN = 0.05;
+
+    private static final double MARGIN_HARD = 0.25;
+
+    /** Never more than this share of the log at once: if something else filled the disk, it may free space again. */
+    private static final double ONE_TRIM_MAX = 0.5;
+
+    /** Writes are taken again a little below where they were refused: no flapping. */
+    private static final double REOPEN_MARGIN = 0.02;
+
+    /**
+     * Of the log's maximum: so much of what waits is written again before one trim, at most. So the log grows little
+     * before files go.
+     */
+    private static final double KEPT_SHARE_MAX = 0.04;
+
+    private static final long KEPT_BYTES_MAX = 256L << 20;
+
+    /** The log grows by at most this share of its maximum between two checks, whatever the write rate. */
+    private static final double CHECK_SHARE = 0.01;
+
+    private static final int PROBE_BYTES = 64 << 10;
+
+    private final RaftNode raft;
+    private final Proposals proposals;
+    private final BrokerStateMachine machine;
+    private final QueueIndex queues;
+    private final TopicTable topics;
+    private final UnreadHolds holds;
+    private final AttemptedMessages attempted;
+    private final LastChance lastChance;
+    private final Keeping keeping;
+    private final DeletedUnread deletedUnread;
+    private final RetentionConfig config;
+    private final InstantSource clock;
+
+    private volatile Optional<String> closed = Optional.empty();
+    private volatile List<FullTopic> full = List.of();
+    private volatile boolean proposing;
+    /** The last trim had to stop before messages that wait: the next one is not put off. */
+    private volatile boolean stoppedShort;
+
+    /** {@link #CHECK_SHARE} in bytes; 0 until the first check has determined the maximum. */
+    private volatile long checkBytes;
+
+    // Applier thread only.
+    private long uncheckedBytes;
+    private long seenTrimIndex;
+
+    private boolean shortOfSpace;
+    private boolean dropping;
+    private long droppedUpTo;
+    private long nextAgeCheckMillis;
+
+    /**
+     * @param refusing topics that refuse new messages rather than lose one that a group has not read
+     * @param expired groups that are not used any more, for which no topic keeps anything
+     * @param lastChance of messages that a trim would delete after a group has failed on them
+     * @param keeping of messages that a trim would delete while they wait
+     */
+    public Retention(
+            RaftNode raft,
+            ReplicatedState state,
+            Proposals proposals,
+            Supplier<List<TopicView>> refusing,
+            Predicate<String> expired,
+            DeletedUnread deletedUnread,
+            LastChance lastChance,
+            Keeping keeping,
+            RetentionConfig config,
+            InstantSource clock) {
+        this.raft = raft;
+        this.proposals = proposals;
+        this.machine = state.machine();
+        this.queues = state.queues();
+        this.topics = state.topics();
+        this.holds = new UnreadHolds(state.progress(), queues, refusing, expired);
+        this.attempted = new AttemptedMessages(state.progress(), queues);
+        this.lastChance = lastChance;
+        this.keeping = keeping;
+        this.deletedUnread = deletedUnread;
+        this.config = config;
+        this.clock = clock;
+    }
+
+    @Override
+    public Optional<String> closed() {
+        return closed.map(reason -> full.stream()
+                .findFirst()
+                .map(inTheWay -> reason + "; " + inTheWay.reason())
+                .orElse(reason));
+    }
+
+    @Override
+    public Optional<String> closed(TopicView topic) {
+        List<FullTopic> now = full;
+        return now.isEmpty()
+                ? Optional.empty()
+                : now.stream()
+                        .filter(each -> each.topic().topicId() == topic.topicId())
+                        .map(FullTopic::reason)
+                        .findFirst();
+    }
+
+    /** At the leader: the topics that take no new messages for now, while others do. Any thread. */
+    public List<FullTopic> fullTopics() {
+        return full;
+    }
+
+    /**
+     * Counts applied entries. A check is due when the log has grown by 1% of its maximum, and when a trim was applied,
+     * because its segments can then be dropped. Applier thread.
+     */
+    public boolean isCheckDueAfter(List<Entry> applied) {
+        for (Entry entry : applied) {
+            uncheckedBytes += entry.frameBytes();
+        }
+        long trimIndex = queues.trimIndex();
+        if (uncheckedBytes < checkBytes && trimIndex == seenTrimIndex) {
+            return false;
+        }
+        uncheckedBytes = 0;
+        seenTrimIndex = trimIndex;
+        return true;
+    }
+
+    /** Looks at the log and does what is due. One thread. */
+    public void check() {
+        RaftStatus status = raft.status();
+        long logBytesMax = Math.max(1, config.room().logBytesMax(status.logBytes(), status.spareBytes()));
+        double share = (double) status.logBytes() / logBytesMax;
+        checkBytes = (long) (CHECK_SHARE * logBytesMax);
+        shortOfSpace = share >= config.trimShare();
+        watch(status, share, logBytesMax);
+        dropping = dropTrimmed(status, share);
+        if (!status.leading() || !shortOfSpace) {
+            full(List.of());
+        }
+        if (status.leading() && !proposing && !dropping) {
+            proposeTrim(status, share, logBytesMax);
+        }
+        deletedUnread.look(status.leading());
+    }
+
+    /**
+     * At the leader: looks at the ages of messages now, unless it has since the time. The thread of {@link #check}.
+     *
+     * @return whether what was too old at the time is deleted
+     */
+    public boolean deleteWhatIsOld(Instant time) {
+        long wantedMillis = time.plus(config.ageInterval()).toEpochMilli();
+        if (nextAgeCheckMillis < wantedMillis) {
+            nextAgeCheckMillis = 0;
+            check();
+        }
+        return nextAgeCheckMillis >= wantedMillis && !proposing;
+    }
+
+    /** At the last {@link #check} old messages had to go for want of space: look again soon. Its thread. */
+    public boolean isShortOfSpace() {
+        return shortOfSpace;
+    }
+
+    /** Whether the last {@link #check} asked the log to drop segments; only the next check sees the result. Its thread. */
+    public boolean isDropping() {
+        return dropping;
+    }
+
+    private void watch(RaftStatus status, double share, long logBytesMax) {
+        if (closed.isEmpty() && share >= config.refuseShare()) {
+            closed = Optional.of(config.room().limit() + ". The log has " + status.logBytes() + " bytes; at "
+                    + (long) (config.refuseShare() * logBytesMax) + ", messages to all topics are rejected");
+            raft.refusesWrites(true);
+            log.error("messages are rejected, the log is full bytes={} max={}", status.logBytes(), logBytesMax);
+        } else if (closed.isPresent() && share < config.refuseShare() - REOPEN_MARGIN) {
+            closed = Optional.empty();
+            raft.refusesWrites(false);
+            log.info("messages are accepted again bytes={} max={}", status.logBytes(), logBytesMax);
+        }
+    }
+
+    /**
+     * Files go below the committed trim and the flushed state alone; when space is short, the flush does not wait.
+     *
+     * @return whether more may go than before: only the next look can tell what that gave
+     */
+    private boolean dropTrimmed(RaftStatus status, double share) {
+        long trimIndex = queues.trimIndex();
+        if (status.firstIndex() > trimIndex) {
+            return false;
+        }
+        if (share >= config.trimShare() && machine.durableAppliedIndex() < trimIndex) {
+            machine.flush();
+        }
+        long upTo = Math.min(trimIndex, machine.durableAppliedIndex());
+        raft.trim(upTo);
+        boolean more = upTo > droppedUpTo;
+        droppedUpTo = upTo;
+        return more;
+    }
+
+    private void proposeTrim(RaftStatus status, double share, long logBytesMax) {
+        long now = clock.millis();
+        boolean ageIsDue = now >= nextAgeCheckMillis;
+        long bySize = share >= config.trimShare() ? withoutUnread(bySize(status, share, logBytesMax)) : 0;
+        long byAge = ageIsDue || stoppedShort ? byAge(status, now) : 0;
+        stoppedShort = false;
+        // A replica that lacks trimmed entries gets a snapshot, so it does not keep the others from trimming.
+        long bounded = Math.min(Math.max(bySize, byAge), status.appliedIndex());
+        if (ageIsDue) {
+            nextAgeCheckMillis = now + config.ageInterval().toMillis();
+        }
+        // Shorter retentions take effect by the time of a trim, also of one that gets no further in the log.
+        boolean floorsMove = ageIsDue
+                && topics.retentions(now)
+                        .filter(range -> !range.shortest().equals(range.longest()))
+                        .isPresent();
+        if (bounded > queues.trimIndex()) {
+            proposing = true;
+            long keptBytesMax = Math.min(KEPT_BYTES_MAX, (long) (KEPT_SHARE_MAX * logBytesMax));
+            keeping.keep(queues.trimIndex() + 1, bounded, keptBytesMax, upToIndex -> {
+                stoppedShort = upToIndex < bounded;
+                if (upToIndex > queues.trimIndex() || floorsMove) {
+                    propose(now, upToIndex, share);
+                } else {
+                    proposing = false;
+                }
+            });
+        } else if (floorsMove) {
+            propose(now, queues.trimIndex(), share);
+        }
+    }
+
+    private long bySize(RaftStatus status, double share, long logBytesMax) {
+        long segmentBytes = config.segmentBytes();
+        if (status.logBytes() <= segmentBytes) {
+            return 0; // The file that is written stays: nothing would come back.
+        }
+        double down =
+                share >= config.trimHardShare() ? config.trimHardShare() - MARGIN_HARD : config.trimShare() - MARGIN;
+        long excessBytes = status.logBytes() - (long) (down * logBytesMax);
+        long oneTrimMax = Math.max((long) (ONE_TRIM_MAX * status.logBytes()), segmentBytes);
+        long index = raft.log().indexBehind(Math.min(excessBytes + segmentBytes, oneTrimMax));
+        // If the previous trim dropped its segments in the meantime, the excess would be deleted a second time.
+        return raft.status().logBytes() < status.logBytes() ? 0 : index;
+    }
+
+    /** As far as the log may be trimmed without what topics keep. Those that are in the way take no new messages. */
+    private long withoutUnread(long upToIndex) {
+        List<FullTopic> inTheWay = holds.upTo(upToIndex);
+        full(inTheWay);
+        return inTheWay.isEmpty()
+                ? upToIndex
+                : Math.min(upToIndex, inTheWay.get(0).logIndex() - 1);
+    }
+
+    private void full(List<FullTopic> now) {
+        List<FullTopic> before = full;
+        full = now;
+        now.stream().filter(topic -> !isAmong(before, topic)).forEach(topic -> log.warn("{}", topic.reason()));
+        before.stream()
+                .filter(topic -> !isAmong(now, topic))
+                .forEach(topic -> log.info(
+                        "the topic accepts messages again topic={}",
+                        topic.topic().name()));
+    }
+
+    private static boolean isAmong(List<FullTopic> topics, FullTopic topic) {
+        return topics.stream()
+                .anyMatch(each -> each.topic().topicId() == topic.topic().topicId());
+    }
+
+    private void propose(long nowMillis, long upToIndex, double share) {
+        proposing = true;
+        // What is saved takes room in the log, too: the last of it is for acknowledgements, and for the trim.
+        lastChance.use(
+                attempted.deletedBy(upToIndex, nowMillis),
+                () -> closed.isPresent(),
+                () -> trim(nowMillis, upToIndex, share));
+    }
+
+    private void trim(long nowMillis, long upToIndex, double share) {
+        proposals.propose(new TrimLog(nowMillis, upToIndex), outcome -> {
+            proposing = false;
+            if (outcome.isDone()) {
+                log.info("trimmed the log upToIndex={} share={}", upToIndex, share);
+            } else {
+                log.warn("log was not trimmed, retrying at the next check upToIndex={} result={}", upToIndex, outcome);
+            }
+        });
+    }
+
+    // ---- age ----
+
+    /** The last index below which everything is older than any topic keeps it; 0 if nothing is. */
+    private long byAge(RaftStatus status, long nowMillis) {
+        Optional<RetentionRange> range = topics.retentions(nowMillis);
+        if (range.isEmpty()) {
+            return 0;
+        }
+        long cutoffMillis = nowMillis - range.get().longest().toMillis();
+        long low = Math.max(status.firstIndex(), queues.trimIndex() + 1);
+        long high = status.appliedIndex() + 1;
+        try {
+            // Times never go back much: entries below low are old, the one at high is not.
+            long first = low;
+            while (low < high) {
+                long middle = low == first ? low : low + (high - low) / 2;
+                OptionalLong time = timeAt(middle, high);
+                if (time.isPresent() && time.getAsLong() < cutoffMillis) {
+                    low = middle + 1;
+                } else {
+                    high = middle;
+                }
+            }
+            return low == first ? 0 : low - 1;
+        } catch (DamagedEntryException | TrimmedException e) {
+            log.warn("cannot trim the log by age because an entry cannot be read cause={}", e.getMessage());
+            return 0;
+        }
+    }
+
+    /** Time of the first command from the index on; empty if there is none below the end, or none nearby. */
+    private OptionalLong timeAt(long index, long endIndex) {
+        LogReader reader = raft.log();
+        List<Entry> entries = reader.readBlocking(index, PROBE_BYTES);
+        for (Entry entry : entries) {
+            if (entry.index() < endIndex && entry.type() == EntryType.COMMAND) {
+                return OptionalLong.of(Command.timestampMillisOf(entry.payload()));
+            }
+        }
+        return OptionalLong.empty();
+    }
+}

@@ -1,0 +1,43 @@
+package io.argosy.broker.leader.session;
+
+import java.util.concurrent.TimeUnit;
+
+/** How many things happen a second, over the last half minute to minute. Thread-safe. */
+final class Pace {
+
+    private static final long SPAN_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private long beganNanos;
+    private long count;
+    /** Of the span before this one. */
+    private long countBefore;
+
+    private long nanosBefore;
+
+    Pace(long nowNanos) {
+        this.beganNanos = nowNanos;
+    }
+
+    synchronized void add(int things, long nowNanos) {
+        turn(nowNanos);
+        count += things;
+    }
+
+    synchronized double perSecond(long nowNanos) {
+        turn(nowNanos);
+        double seconds = (nowNanos - beganNanos + nanosBefore) / 1e9;
+        return (count + countBefore) / Math.max(1, seconds);
+    }
+
+    private void turn(long nowNanos) {
+        long nanos = nowNanos - beganNanos;
+        if (nanos < SPAN_NANOS) {
+            return;
+        }
+        boolean justOver = nanos < 2 * SPAN_NANOS;
+        countBefore = justOver ? count : 0;
+        nanosBefore = SPAN_NANOS;
+        count = 0;
+        beganNanos = justOver ? beganNanos + SPAN_NANOS : nowNanos;
+    }
+}

@@ -1,0 +1,257 @@
+package io.argosy.broker.leader.share;
+
+import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.leader.core.LeaderCall;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.leader.core.Timers;
+import io.argosy.broker.leader.core.TopicUse;
+import io.argosy.broker.leader.core.TopicUse.Use;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.topic.Topics;
+import io.argosy.proto.v1.ShareQueuesRequest;
+import io.argosy.proto.v1.ShareQueuesResponse;
+import io.argosy.proto.v2.Code;
+import io.argosy.wire.protocol.Statuses;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * ShareQueues at the leader. What it knows is in memory only and ends with its term: members tell the next leader what
+ * they read. All but {@link #handle} runs on the thread of the timers.
+ *
+ * <p>A topic that is not there has no queues: its readers wait for it to appear.
+ *
+ * <p>A new leader waits for members of earlier ones, see {@link Sharing}. A topic or a consumer group that was not
+ * there when its term began has none, because a group is in the log before it gets queues.
+ */
+public final class SharedQueues implements LeaderCall.OfRequest<ShareQueuesRequest> {
+
+    /** Of one group in one topic; more would mostly have nothing to read. */
+    static final int READERS_MAX = 1_000;
+
+    /** Of all groups; each costs about 1 KB. */
+    static final int READERS_OF_ALL_MAX = 10_000;
+
+    private static final int MEMBER_CHARS_MAX = 1_024;
+
+    private static final long ANSWER_MARGIN_NANOS = Duration.ofMillis(500).toNanos();
+
+    /**
+     * The consumer groups in the log.
+     *
+     * @param hasAllSharers whether earlier leaders, too, gave queues only to these
+     */
+    public record Groups(Supplier<List<String>> names, BooleanSupplier hasAllSharers, Creation creation) {}
+
+    /** Brings a consumer group into the log, unless it is there. */
+    public interface Creation {
+
+        /** Runs the action then, on any thread; or tells the sink why not. */
+        void withGroup(String group, ResponseSink sink, Runnable action);
+    }
+
+    private record Key(String group, String topic) {}
+
+    private final Topics topics;
+    private final Groups groups;
+    private final TopicUse uses;
+    private final Leadership leadership;
+    private final Timers timers;
+    private final int readersOfAllMax;
+
+    private final Map<Key, Sharing> sharings = new HashMap<>();
+    private boolean leading;
+    private long term;
+    /** Whether an earlier leader may have given queues of the topic to members of the group that still live. */
+    private BiPredicate<String, TopicView> sharedBefore = (group, topic) -> false;
+
+    public SharedQueues(Topics topics, Groups groups, TopicUse uses, Leadership leadership, Timers timers) {
+        this(topics, groups, uses, leadership, timers, READERS_OF_ALL_MAX);
+    }
+
+    SharedQueues(
+            Topics topics, Groups groups, TopicUse uses, Leadership leadership, Timers timers, int readersOfAllMax) {
+        this.readersOfAllMax = readersOfAllMax;
+        this.topics = topics;
+        this.groups = groups;
+        this.uses = uses;
+        this.leadership = leadership;
+        this.timers = timers;
+        leadership.onChange(() -> soon(this::followLeadership));
+        topics.onChange(change -> soon(() -> changed(nameOf(change))));
+    }
+
+    private static String nameOf(Topics.Change change) {
+        if (change instanceof Topics.Change.Deleted deleted) {
+            return deleted.name();
+        }
+        return change instanceof Topics.Change.Created created
+                ? created.topic().name()
+                : ((Topics.Change.Altered) change).topic().name();
+    }
+
+    private void soon(Runnable action) {
+        Timers.Handle unused = timers.schedule(0, action);
+    }
+
+    @Override
+    public void handle(CallContext context, ShareQueuesRequest asked, ResponseSink sink) {
+        uses.group(context, asked.getGroup());
+        uses.find(context, Use.READ, asked.getTopic());
+        if (asked.getMember().isBlank() || asked.getMember().length() > MEMBER_CHARS_MAX) {
+            throw new Refusal(Code.BAD_REQUEST, "the member needs a name of 1 to " + MEMBER_CHARS_MAX + " characters");
+        }
+        Runnable serve = () -> soon(() -> serve(context, asked, sink));
+        if (asked.getLeaving()) {
+            serve.run();
+        } else {
+            groups.creation.withGroup(asked.getGroup(), sink, serve);
+        }
+    }
+
+    private void serve(CallContext context, ShareQueuesRequest asked, ResponseSink sink) {
+        followLeadership();
+        Key key = new Key(asked.getGroup(), asked.getTopic());
+        if (!leading) {
+            sink.notLeader();
+        } else if (asked.getLeaving()) {
+            Optional.ofNullable(sharings.get(key))
+                    .ifPresent(sharing -> sharing.leave(asked.getMember(), asked.getSequence()));
+            answer(sink, new BitSet());
+        } else {
+            ask(context, key, asked, sink);
+        }
+    }
+
+    private void ask(CallContext context, Key key, ShareQueuesRequest asked, ResponseSink sink) {
+        Optional<TopicView> topic = topics.topic(key.topic);
+        Sharing known = sharings.get(key);
+        String user = context.identity().user();
+        if (known == null || !known.has(asked.getMember())) {
+            Optional<String> full = full(key, user, known == null ? 0 : known.size());
+            if (full.isPresent()) {
+                sink.refuse(Code.TOO_MANY_REQUESTS, full.get());
+                return;
+            }
+        }
+        Sharing sharing = known == null ? begin(key, topic) : known;
+        int queueCount = topic.map(TopicView::queueCount).orElse(0);
+        BitSet held = new BitSet();
+        asked.getHeldList().stream()
+                .filter(queue -> queue >= 0 && queue < queueCount)
+                .forEach(held::set);
+        Answer answer = new Answer(sink);
+        sharing.ask(
+                new Sharing.Question(
+                        asked.getMember(), user, asked.getSequence(), asked.getStrategy(), held, wait(context, asked)),
+                answer);
+        sink.onCancel(() -> soon(() -> sharing.forget(answer)));
+    }
+
+    private Optional<String> full(Key key, String user, int readers) {
+        if (readers >= READERS_MAX) {
+            return Optional.of("group " + key.group + " has " + READERS_MAX + " consumers in topic " + key.topic
+                    + " already, which is the limit: close some");
+        }
+        int all = sharings.values().stream().mapToInt(Sharing::size).sum();
+        int free = readersOfAllMax - all;
+        if (free <= 0) {
+            return Optional.of("the broker group has " + readersOfAllMax
+                    + " consumers that share topics already, which is the limit: close some");
+        }
+        // No user can have more than remains free while at least half is free.
+        if (!user.isEmpty()
+                && all >= free
+                && sharings.values().stream()
+                                .mapToInt(sharing -> sharing.sizeOf(user))
+                                .sum()
+                        >= free) {
+            return Optional.of("user '" + user + "' has used up its share of the " + readersOfAllMax
+                    + " consumers that can share topics in this broker group: close some");
+        }
+        return Optional.empty();
+    }
+
+    private Sharing begin(Key key, Optional<TopicView> topic) {
+        boolean settled = topic.map(view -> !sharedBefore.test(key.group, view)).orElse(true);
+        Sharing sharing =
+                new Sharing(timers, topic.map(TopicView::queueCount).orElse(0), settled, () -> sharings.remove(key));
+        sharings.put(key, sharing);
+        return sharing;
+    }
+
+    /** The answer must leave before the call's deadline. */
+    private Duration wait(CallContext context, ShareQueuesRequest asked) {
+        long leftNanos = context.deadlineNanos() - timers.nanoTime() - ANSWER_MARGIN_NANOS;
+        long askedNanos =
+                Duration.ofMillis(Integer.toUnsignedLong(asked.getWaitMillis())).toNanos();
+        return Duration.ofNanos(Math.max(0, Math.min(leftNanos, Math.min(askedNanos, Sharing.WAIT_MAX.toNanos()))));
+    }
+
+    private void changed(String topic) {
+        int queueCount = topics.topic(topic).map(TopicView::queueCount).orElse(0);
+        List.copyOf(sharings.entrySet()).stream()
+                .filter(entry -> entry.getKey().topic.equals(topic))
+                .forEach(entry -> entry.getValue().resize(queueCount));
+    }
+
+    private void followLeadership() {
+        Leadership.View view = leadership.view();
+        if (view.self() == leading && (!leading || view.term() == term)) {
+            return;
+        }
+        sharings.values().forEach(Sharing::end);
+        sharings.clear();
+        leading = view.self();
+        term = view.term();
+        if (leading) {
+            Set<Integer> topicIds = new HashSet<>();
+            topics.all().forEach(topic -> topicIds.add(topic.topicId()));
+            Predicate<String> wasThere =
+                    groups.hasAllSharers.getAsBoolean() ? Set.copyOf(groups.names.get())::contains : any -> true;
+            sharedBefore = (group, topic) -> topicIds.contains(topic.topicId()) && wasThere.test(group);
+            Timers.Handle unused =
+                    timers.schedule(Sharing.WAIT_MAX.plus(Sharing.SILENCE).toNanos(), () -> settle(view.term()));
+        }
+    }
+
+    /** Members of earlier leaders have asked by now, or are dead. */
+    private void settle(long since) {
+        if (leading && term == since) {
+            sharedBefore = (group, topic) -> false;
+            sharings.values().forEach(Sharing::settle);
+        }
+    }
+
+    private static void answer(ResponseSink sink, BitSet queues) {
+        ShareQueuesResponse.Builder response = ShareQueuesResponse.newBuilder().setStatus(Statuses.OK);
+        queues.stream().forEach(response::addQueues);
+        sink.next(response.build().toByteString());
+        sink.complete();
+    }
+
+    private record Answer(ResponseSink sink) implements Sharing.Answer {
+
+        @Override
+        public void read(BitSet queues) {
+            answer(sink, queues);
+        }
+
+        @Override
+        public void notLeader() {
+            sink.notLeader();
+        }
+    }
+}

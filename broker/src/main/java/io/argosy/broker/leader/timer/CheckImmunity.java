@@ -1,0 +1,41 @@
+package io.argosy.broker.leader.timer;
+
+import com.google.protobuf.Duration;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.SystemProperties;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The time after a half message was stored during which no transaction status check is sent. A producer with a slow
+ * local transaction extends it in the message, so every leader computes the same time.
+ */
+final class CheckImmunity {
+
+    static final String PROPERTY = "CHECK_IMMUNITY_TIME_IN_SECONDS";
+
+    private static final long SECONDS_MAX = Delays.MAX.toSeconds();
+
+    private CheckImmunity() {}
+
+    /** At least {@link OrphanChecks#FIRST_MILLIS}, which also applies if the property is not a number. */
+    static long millisOf(Message half) {
+        SystemProperties system = half.getSystemProperties();
+        Duration asked = system.getOrphanedTransactionRecoveryDuration();
+        long millis = system.hasOrphanedTransactionRecoveryDuration()
+                ? millis(asked.getSeconds()) + asked.getNanos() / 1_000_000
+                : millis(seconds(half.getUserPropertiesOrDefault(PROPERTY, "0")));
+        return Math.max(OrphanChecks.FIRST_MILLIS, millis);
+    }
+
+    private static long millis(long seconds) {
+        return TimeUnit.SECONDS.toMillis(Math.max(0, Math.min(SECONDS_MAX, seconds)));
+    }
+
+    private static long seconds(String text) {
+        try {
+            return Long.parseLong(text.strip());
+        } catch (NumberFormatException e) {
+            return 0; // RocketMQ accepts such a message, too.
+        }
+    }
+}

@@ -1,0 +1,321 @@
+package io.argosy.broker.leader.timer;
+
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.Proposals;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.Forget;
+import io.argosy.broker.state.command.Release;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.pending.Releases;
+import io.argosy.broker.state.pending.WaitingBodies;
+import io.argosy.broker.state.pending.WaitingMessage;
+import io.argosy.broker.state.pending.WaitingMessages;
+import io.argosy.broker.state.pending.WaitingMessages.Due;
+import io.argosy.broker.state.store.StoreClosedException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets waiting messages into their queues when their time has come, while this replica leads. An earlier leader may
+ * have done so already: the entry names the message, and does nothing if that does not wait any more. On a thread of
+ * its own, which reads the state and the log.
+ */
+public final class DueMessages implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(DueMessages.class);
+
+    private static final int LOOK_MAX = 8192;
+    /** The due messages may be much smaller than the average of all that wait. */
+    private static final int LOOK_MIN = 256;
+
+    private static final long RETRY_MILLIS = 100;
+    /** So often a new leader looks whether its clock was compared with others, for two seconds in all. */
+    private static final int COMPARISONS_MAX = 20;
+    /** The wall clock may be set meanwhile. */
+    private static final long LOOK_AGAIN_MILLIS = 1000;
+
+    private static final Due BEGINNING = new Due(0, 0);
+    private static final Comparator<Due> ORDER =
+            Comparator.comparingLong(Due::millis).thenComparingLong(Due::ticket);
+
+    private final Proposals proposals;
+    private final Leadership leadership;
+    private final WaitingMessages waiting;
+    private final WaitingBodies bodies;
+    private final FeatureLevel features;
+    private final InstantSource clock;
+    private final BooleanSupplier clockIsCompared;
+    private final Timer timer;
+
+    // On the thread.
+    private final TreeSet<Due> underWay = new TreeSet<>(ORDER);
+    private final ReleasePacer pacer;
+    /** All before it is under way, done or unread, so scans of the store begin here and leave out what was delivered. */
+    private Due lookedTo = BEGINNING;
+    /** The first one that was passed over because its entry cannot be read. */
+    private Optional<Due> firstUnread = Optional.empty();
+
+    private boolean goesBack;
+    /** A proposal has failed since the last scan, so the next scan waits for the retry alarm. */
+    private boolean rejected;
+
+    private boolean leading;
+    private int comparisonsLeft;
+    private Runnable cancelAlarm = () -> {};
+    private long alarmMillis = Long.MAX_VALUE;
+
+    /**
+     * @param clockIsCompared whether a wrong clock would be known by now
+     * @param sendCount grows with each send request of a producer; a backlog of releases yields to these
+     */
+    public DueMessages(
+            Proposals proposals,
+            Leadership leadership,
+            WaitingMessages waiting,
+            WaitingBodies bodies,
+            FeatureLevel features,
+            InstantSource clock,
+            BooleanSupplier clockIsCompared,
+            LongSupplier sendCount,
+            Timer timer) {
+        this.proposals = proposals;
+        this.leadership = leadership;
+        this.waiting = waiting;
+        this.bodies = bodies;
+        this.features = features;
+        this.clock = clock;
+        this.clockIsCompared = clockIsCompared;
+        this.pacer = new ReleasePacer(sendCount);
+        this.timer = timer;
+        waiting.onHeld(earliest -> execute(() -> held(earliest)));
+        leadership.onChange(() -> execute(this::look));
+        execute(this::look);
+    }
+
+    /**
+     * Looks now, and not when its alarm rings. Any thread.
+     *
+     * @return whether all that was due at the time is in its queue
+     */
+    public boolean deliverWhatIsDue(Instant time) {
+        execute(this::look);
+        return waiting.nextTime(0).orElse(Long.MAX_VALUE) > time.toEpochMilli();
+    }
+
+    private void execute(Runnable task) {
+        timer.execute(() -> carefully(task));
+    }
+
+    private void carefully(Runnable task) {
+        try {
+            task.run();
+        } catch (StoreClosedException e) {
+            log.debug("delayed message lookup ended by shutdown");
+        } catch (RuntimeException e) {
+            log.error("delayed messages cannot be looked up now, trying again", e);
+            wakeAt(clock.millis() + LOOK_AGAIN_MILLIS);
+        }
+    }
+
+    private void held(long earliestMillis) {
+        lookFrom(new Due(earliestMillis, 0));
+        if (leading) {
+            wakeAt(earliestMillis);
+        }
+    }
+
+    private void lookFrom(Due earlier) {
+        if (ORDER.compare(earlier, lookedTo) < 0) {
+            lookedTo = earlier;
+        }
+    }
+
+    private void look() {
+        boolean leads = leadership.view().self();
+        if (leads != leading) {
+            leading = leads;
+            // A snapshot may have brought messages meanwhile, without a call of held().
+            lookedTo = BEGINNING;
+            comparisonsLeft = COMPARISONS_MAX;
+        }
+        if (!leading) {
+            return;
+        }
+        if (comparisonsLeft > 0 && !clockIsCompared.getAsBoolean()) {
+            comparisonsLeft--;
+            wakeAt(clock.millis() + RETRY_MILLIS);
+            return;
+        }
+        long nowMillis = clock.millis();
+        long freeBytes = pacer.freeBytes(nowMillis);
+        if (freeBytes == 0) {
+            if (pacer.pauseMillis(nowMillis) > 0) {
+                wakeAt(nowMillis + pacer.pauseMillis(nowMillis));
+            }
+            return;
+        }
+        long dueMax = messagesThatFit(freeBytes);
+        List<Due> due = new ArrayList<>();
+        List<Due> left = new ArrayList<>(1);
+        waiting.scan(lookedTo, nowMillis + 1, next -> {
+            if (due.size() == dueMax) {
+                left.add(next);
+            } else if (!underWay.contains(next)) {
+                due.add(next);
+            }
+            return left.isEmpty();
+        });
+        release(due, freeBytes, nowMillis).ifPresent(next -> left.add(0, next));
+        if (left.isEmpty()) {
+            lookedTo = new Due(nowMillis + 1, 0);
+            OptionalLong next = waiting.nextTime(nowMillis + 1);
+            wakeAt(Math.min(next.orElse(Long.MAX_VALUE), nowMillis + LOOK_AGAIN_MILLIS));
+            goBackLater();
+        } else {
+            lookedTo = left.get(0);
+            rejected = false;
+            execute(this::lookFurther);
+        }
+    }
+
+    private void lookFurther() {
+        if (!rejected) {
+            look();
+        }
+    }
+
+    /** Estimates from the average size, so that a scan does not visit many messages that it cannot release. */
+    private long messagesThatFit(long freeBytes) {
+        WaitingMessages.Totals totals = waiting.totals();
+        long averageBytes = Math.max(0, totals.bytes()) / Math.max(1, totals.messages());
+        return Math.max(LOOK_MIN, Math.min(LOOK_MAX, freeBytes / ReleasePacer.charge(1, averageBytes)));
+    }
+
+    /** @return the first message that did not fit into the free bytes */
+    private Optional<Due> release(List<Due> due, long freeBytes, long nowMillis) {
+        Releases releases = new Releases(nowMillis, this::propose);
+        List<Due> over = new ArrayList<>();
+        BodyReads reads = new BodyReads(bodies);
+        Optional<Due> left = Optional.empty();
+        LongFunction<Optional<WaitingMessage>> finder = waiting.cachingFinder();
+        long takenBytes = 0;
+        for (Due next : due) {
+            if (takenBytes >= freeBytes) {
+                left = Optional.of(next);
+                break;
+            }
+            Optional<WaitingMessage> found;
+            try {
+                found = finder.apply(next.ticket()).flatMap(reads::whole);
+            } catch (StoreClosedException e) {
+                throw e;
+            } catch (RuntimeException e) {
+                // Whatever it is: those before it count as under way, and must be proposed.
+                if (firstUnread.isEmpty()) {
+                    log.warn("delayed messages are overdue, retrying reason={}", e.toString());
+                }
+                firstUnread =
+                        firstUnread.filter(first -> first.compareTo(next) < 0).or(() -> Optional.of(next));
+                continue;
+            }
+            if (found.isEmpty()) {
+                continue; // Delivered between two looks.
+            }
+            WaitingMessage message = found.get();
+            underWay.add(next);
+            takenBytes += ReleasePacer.charge(1, message.bytes().remaining());
+            if (!message.isPending()) {
+                if (features.isOn(Feature.TOGETHER)) {
+                    over.add(next);
+                } else {
+                    propose(message.withdrawal(nowMillis), List.of(next), 0);
+                }
+                continue;
+            }
+            releases.add(message);
+        }
+        releases.end();
+        forget(over, nowMillis);
+        return left;
+    }
+
+    /** Only after a look has reached the present: however many cannot be read, those after them have their turn. */
+    private void goBackLater() {
+        if (firstUnread.isPresent() && !goesBack) {
+            goesBack = true;
+            var unused = timer.after(LOOK_AGAIN_MILLIS, () -> carefully(this::goBack));
+        }
+    }
+
+    private void goBack() {
+        firstUnread.ifPresent(this::lookFrom);
+        firstUnread = Optional.empty();
+        goesBack = false;
+        look();
+    }
+
+    private void forget(List<Due> over, long nowMillis) {
+        if (!over.isEmpty()) {
+            propose(new Forget(nowMillis, over.stream().map(Due::ticket).toList()), List.copyOf(over), 0);
+        }
+    }
+
+    private void propose(Release release, List<WaitingMessage> messages) {
+        propose(
+                release,
+                messages.stream()
+                        .map(message -> new Due(message.dueMillis(), message.ticket()))
+                        .toList(),
+                messages.stream()
+                        .mapToLong(message -> message.bytes().remaining())
+                        .sum());
+    }
+
+    private void propose(Command command, List<Due> about, long bytes) {
+        pacer.proposed(about.size(), bytes);
+        proposals.propose(command, outcome -> execute(() -> over(about, bytes, outcome.isDone())));
+    }
+
+    private void over(List<Due> about, long bytes, boolean done) {
+        about.forEach(underWay::remove);
+        pacer.completed(about.size(), bytes);
+        if (done) {
+            look();
+            return;
+        }
+        rejected = true;
+        about.forEach(this::lookFrom);
+        wakeAt(clock.millis() + RETRY_MILLIS);
+    }
+
+    private void wakeAt(long millis) {
+        if (alarmMillis <= millis) {
+            return;
+        }
+        cancelAlarm.run();
+        alarmMillis = millis;
+        cancelAlarm = timer.after(
+                Math.max(0, millis - clock.millis()),
+                () -> carefully(() -> {
+                    alarmMillis = Long.MAX_VALUE;
+                    look();
+                }));
+    }
+
+    @Override
+    public void close() {
+        timer.close();
+    }
+}

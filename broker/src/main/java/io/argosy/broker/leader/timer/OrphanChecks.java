@@ -1,0 +1,255 @@
+package io.argosy.broker.leader.timer;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.Leadership.View;
+import io.argosy.broker.leader.core.WorkingMemory;
+import io.argosy.broker.leader.session.ProducerQuestions;
+import io.argosy.broker.state.command.Until;
+import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.broker.state.message.DeliveryFacts;
+import io.argosy.broker.state.pending.WaitingBodies;
+import io.argosy.broker.state.pending.WaitingMessage;
+import io.argosy.broker.state.pending.WaitingMessages;
+import io.argosy.broker.state.store.StoreClosedException;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.topic.Topics;
+import io.argosy.proto.v1.ClientReport;
+import io.argosy.proto.v1.ProducerQuestion;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.ReceiveMessageResponse;
+import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
+import io.argosy.proto.v2.TelemetryCommand;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What producers are asked about transactions that have not ended: first after 6 s or the {@link CheckImmunity}
+ * of the message, then 30 s after each question. The replicas that are connected to producers fetch as many
+ * questions as these take, and tell which ones they got; only those count. What the leader knows of it goes with its
+ * term: the next one begins again.
+ */
+public final class OrphanChecks implements ProducerQuestions.Source, AskedTransactions, AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(OrphanChecks.class);
+
+    /** Of a transaction before the first question. */
+    public static final long FIRST_MILLIS = TimeUnit.SECONDS.toMillis(6);
+
+    static final long NEXT_MILLIS = TimeUnit.SECONDS.toMillis(30);
+    /** As often as the official broker asks. */
+    public static final int CHECKS = 15;
+
+    /**
+     * A replica that takes questions tells within that time which ones were asked, if it lives and its producers read.
+     */
+    static final long GIVEN_MILLIS = TimeUnit.SECONDS.toMillis(10);
+
+    /** The user property that numbers the checks of a transaction, from 1. */
+    static final String CHECK_TIMES = "TRANSACTION_CHECK_TIMES";
+
+    /** In one answer to a replica: much less than a frame may have, but for a single message that is larger. */
+    private static final int ANSWER_BYTES_MAX = 1 << 20;
+
+    private static final int ANSWER_QUESTIONS_MAX = 1000;
+
+    private final String brokerGroup;
+    private final Leadership leadership;
+    private final WaitingBodies bodies;
+    private final Topics topics;
+    private final DeliveryEncoder encoder;
+    private final InstantSource clock;
+    private final Timer timer;
+    private final OpenTransactions open;
+    private View ledAs = View.NONE;
+
+    /** @param memory for the tickets of those that are being asked about */
+    public OrphanChecks(
+            String brokerGroup,
+            Leadership leadership,
+            WaitingMessages waiting,
+            WaitingBodies bodies,
+            Topics topics,
+            DeliveryEncoder encoder,
+            WorkingMemory.Account memory,
+            InstantSource clock,
+            Timer timer) {
+        this.brokerGroup = brokerGroup;
+        this.leadership = leadership;
+        this.bodies = bodies;
+        this.topics = topics;
+        this.encoder = encoder;
+        this.clock = clock;
+        this.timer = timer;
+        this.open = new OpenTransactions(waiting, memory, clock);
+        leadership.onChange(() -> timer.execute(this::follow));
+    }
+
+    /**
+     * Whether a half message is so old that an operator should look at it: by then all questions could have been asked.
+     */
+    public static boolean isParked(long ageMillis) {
+        return ageMillis > FIRST_MILLIS + CHECKS * NEXT_MILLIS;
+    }
+
+    @Override
+    public int checks(WaitingMessage half) {
+        return open.progress(half).checks();
+    }
+
+    @Override
+    public long nextCheckMillis(WaitingMessage half) {
+        OpenTransactions.Progress progress = open.progress(half);
+        if (progress.checks() == CHECKS) {
+            return 0;
+        }
+        long nextMillis = progress.nextMillis();
+        try {
+            // Progress knows the check immunity only after a producer of the topic has connected.
+            nextMillis = Math.max(
+                    nextMillis,
+                    bodies.whole(half).map(OrphanChecks::firstCheckMillis).orElse(0L));
+        } catch (WaitingBodies.UnreadableException e) {
+            log.debug("the check immunity of a half message is unknown reason={}", e.getMessage());
+        }
+        return Math.max(1, nextMillis - clock.millis());
+    }
+
+    /** @param half with its bytes */
+    private static long firstCheckMillis(WaitingMessage half) {
+        try {
+            return half.dueMillis()
+                    + CheckImmunity.millisOf(Message.parseFrom(half.bytes().duplicate()));
+        } catch (InvalidProtocolBufferException e) {
+            return half.dueMillis() + FIRST_MILLIS; // Building the check logs the failure.
+        }
+    }
+
+    /** A new leader knows nothing of what the last one asked, and this one nothing of what others did since it led. */
+    private void follow() {
+        View view = leadership.view();
+        if (!view.equals(ledAs)) {
+            ledAs = view;
+            open.clear();
+        }
+    }
+
+    @Override
+    public void next(ClientReport report, Consumer<List<ProducerQuestion>> answer) {
+        timer.execute(() -> {
+            List<ProducerQuestion> questions = new ArrayList<>();
+            try {
+                follow();
+                if (ledAs.self()) {
+                    report.getAskedList().forEach(open::asked);
+                    give(report, questions);
+                }
+            } catch (StoreClosedException e) {
+                log.debug("transaction lookup ended by shutdown");
+            } catch (RuntimeException e) {
+                log.error("transactions cannot be looked up now, trying again", e);
+            }
+            answer.accept(questions);
+        });
+    }
+
+    private void give(ClientReport report, List<ProducerQuestion> questions) {
+        // An older replica does not say which producers it has, nor whether it asked: it gets each question every 30 s.
+        Set<Integer> wanted = report.getTellsAsked()
+                ? report.getProducerTopicsList().stream()
+                        .flatMap(name -> topics.topic(name).stream())
+                        .map(TopicView::topicId)
+                        .collect(Collectors.toSet())
+                : topics.all().stream().map(TopicView::topicId).collect(Collectors.toSet());
+        Map<Integer, Set<String>> users = new HashMap<>();
+        report.getProducersList()
+                .forEach(producers -> topics.topic(producers.getTopic())
+                        .ifPresent(topic -> users.put(topic.topicId(), Set.copyOf(producers.getUsersList()))));
+        long[] bytes = {0};
+        int[] left = {0};
+        BodyReads reads = new BodyReads(bodies);
+        open.give(wanted, report.getTellsAsked() ? GIVEN_MILLIS : NEXT_MILLIS, half -> {
+            Set<String> there = users.get(half.topicId());
+            if (there != null && !half.user().isEmpty() && !there.contains(half.user())) {
+                open.leave(half.ticket());
+                left[0]++;
+                return left[0] < ANSWER_QUESTIONS_MAX;
+            }
+            Optional<WaitingMessage> whole;
+            try {
+                whole = reads.whole(half).filter(WaitingMessage::isPending);
+            } catch (WaitingBodies.UnreadableException e) {
+                // It counts as no question, and is given again.
+                return reads.failedEntries() < ANSWER_QUESTIONS_MAX;
+            }
+            long firstMillis = whole.map(OrphanChecks::firstCheckMillis).orElse(0L);
+            if (firstMillis > clock.millis()) {
+                open.postpone(half.ticket(), firstMillis);
+                return true;
+            }
+            Optional<ProducerQuestion> question = whole.flatMap(this::question);
+            if (question.isEmpty()) {
+                open.asked(half.ticket()); // Another time it could not be read either: there is an end to that.
+            }
+            question.ifPresent(questions::add);
+            bytes[0] += question.map(each -> each.getCommand().size()).orElse(0);
+            return bytes[0] < ANSWER_BYTES_MAX && questions.size() < ANSWER_QUESTIONS_MAX;
+        });
+        reads.failure()
+                .ifPresent(why -> log.warn("cannot send transaction status checks to producers now reason={}", why));
+    }
+
+    private Optional<ProducerQuestion> question(WaitingMessage half) {
+        Optional<TopicView> topic = topics.topic(half.topicId());
+        if (topic.isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            // Clients look at it as at one that they receive.
+            Message message = ReceiveMessageResponse.parseFrom(encoder.response(
+                            half.bytes(),
+                            new DeliveryFacts(
+                                    "", half.queueId(), 0, half.dueMillis(), Optional.empty(), 1, Optional.empty())))
+                    .getMessage()
+                    .toBuilder()
+                    .putUserProperties(CHECK_TIMES, Integer.toString(checks(half) + 1))
+                    .build();
+            String id = message.getSystemProperties().getMessageId();
+            TelemetryCommand command = TelemetryCommand.newBuilder()
+                    .setRecoverOrphanedTransactionCommand(RecoverOrphanedTransactionCommand.newBuilder()
+                            .setMessage(message)
+                            .setTransactionId(
+                                    new RecallHandle(brokerGroup, half.topicId(), new Until.Commit(), half.ticket(), id)
+                                            .encode()))
+                    .build();
+            return Optional.of(ProducerQuestion.newBuilder()
+                    .setNumber(half.ticket())
+                    .setTopic(topic.get().name())
+                    .setUser(half.user())
+                    .setCommand(command.toByteString())
+                    .build());
+        } catch (InvalidProtocolBufferException e) {
+            log.error(
+                    "a half message cannot be read topic={} ticket={}",
+                    topic.get().name(),
+                    half.ticket(),
+                    e);
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public void close() {
+        timer.close();
+    }
+}

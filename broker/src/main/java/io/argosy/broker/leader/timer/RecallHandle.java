@@ -1,0 +1,63 @@
+package io.argosy.broker.leader.timer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.argosy.broker.state.command.Until;
+import io.argosy.broker.state.pending.WaitingMessage;
+import io.argosy.wire.batch.RecallHandles;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.Optional;
+
+/**
+ * By which a client names a message that waits. As text: see {@link RecallHandles}.
+ *
+ * @param dueMillis 0 if it waits for the commit of its transaction: then this is the transaction's id
+ */
+public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long ticket, String messageId) {
+
+    public RecallHandle(String brokerGroup, int topicId, Until until, long ticket, String messageId) {
+        this(brokerGroup, topicId, until.code(), ticket, messageId);
+    }
+
+    public String encode() {
+        return RecallHandles.text(brokerGroup, topicId, dueMillis, ticket, messageId);
+    }
+
+    /** Of a delayed message that does not wait any more, for people. How one was recalled is remembered for a day. */
+    public String fate(long nowMillis) {
+        String due = "it was due at " + Instant.ofEpochMilli(dueMillis);
+        return nowMillis < dueMillis + WaitingMessage.WITHDRAWN_REMEMBERED_MILLIS
+                ? "the message is no longer pending: " + due
+                        + " and was delivered then, unless its topic had been deleted"
+                : "unknown: " + due + ", and the broker no longer records whether it was recalled before that";
+    }
+
+    /** Empty if no server made it. */
+    public static Optional<RecallHandle> decode(String text) {
+        try {
+            ByteBuffer bytes = ByteBuffer.wrap(Base64.getUrlDecoder().decode(text));
+            if (bytes.remaining() < 26
+                    || bytes.get(0) != RecallHandles.VERSION
+                    || bytes.getInt(bytes.limit() - 4) != RecallHandles.checksum(bytes.array())) {
+                return Optional.empty();
+            }
+            bytes.limit(bytes.limit() - 4).position(1);
+            int topicId = bytes.getInt();
+            long dueMillis = bytes.getLong();
+            long ticket = bytes.getLong();
+            byte[] group = new byte[bytes.get() & 0xff];
+            bytes.get(group);
+            return Optional.of(new RecallHandle(
+                    new String(group, UTF_8),
+                    topicId,
+                    dueMillis,
+                    ticket,
+                    UTF_8.decode(bytes).toString()));
+        } catch (IllegalArgumentException | BufferUnderflowException e) {
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,49 @@
+package io.argosy.broker.leader.timer;
+
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/** One thread, and tasks that it does later. */
+public interface Timer extends AutoCloseable {
+
+    /** Any thread; does nothing once this is closed. */
+    void execute(Runnable task);
+
+    /** @return takes it back, if it has not begun */
+    Runnable after(long millis, Runnable task);
+
+    @Override
+    void close();
+
+    static Timer onThread(String name) {
+        ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
+            Thread made = new Thread(task, name);
+            made.setDaemon(true);
+            return made;
+        });
+        return new Timer() {
+            @Override
+            public void execute(Runnable task) {
+                after(0, task);
+            }
+
+            @Override
+            public Runnable after(long millis, Runnable task) {
+                try {
+                    Future<?> future = thread.schedule(task, millis, TimeUnit.MILLISECONDS);
+                    return () -> future.cancel(false);
+                } catch (RejectedExecutionException closed) {
+                    return () -> {};
+                }
+            }
+
+            @Override
+            public void close() {
+                thread.shutdownNow();
+            }
+        };
+    }
+}

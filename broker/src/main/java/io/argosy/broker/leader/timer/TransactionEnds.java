@@ -1,0 +1,331 @@
+package io.argosy.broker.leader.timer;
+
+import io.argosy.broker.leader.core.Proposals;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ReleaseCompact;
+import io.argosy.broker.state.command.Until;
+import io.argosy.broker.state.pending.Releases;
+import io.argosy.broker.state.pending.WaitingBodies;
+import io.argosy.broker.state.pending.WaitingMessage;
+import io.argosy.broker.state.pending.WaitingMessages;
+import io.argosy.broker.state.store.StoreClosedException;
+import io.argosy.proto.v1.TicketRun;
+import io.argosy.wire.batch.CompactBatch;
+import java.time.InstantSource;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Ends transactions at the leader: a half message gets its place in its queue, or is never delivered. What the log says
+ * first holds; the same outcome may be told again for some minutes, the opposite one is refused. Thread-safe.
+ *
+ * <p>An end alone goes its way at once. Those that come while a few rounds are under way wait for the next one: so they
+ * share entries of the log, which is what an end costs most.
+ */
+public final class TransactionEnds {
+
+    private static final int ROUNDS_MAX = 4;
+    private static final int ROUND_ENDS_MAX = 1024;
+    /** What more is asked while the log or the state stands still is refused. */
+    private static final int ASKED_MAX = 100_000;
+
+    private static final Logger log = LoggerFactory.getLogger(TransactionEnds.class);
+
+    /** What became of it. */
+    public enum Ended {
+        DONE,
+        /** It had ended the other way. */
+        OPPOSITE,
+        UNKNOWN_TRANSACTION,
+        /** It is one of another broker group. */
+        ELSEWHERE,
+        BUSY,
+        /** This leader cannot read its message now. */
+        UNREADABLE,
+        NOT_LEADER,
+        OUTCOME_UNKNOWN
+    }
+
+    private record Decision(int topicId, long ticket, boolean commit) {}
+
+    private record End(Decision decision, Consumer<Ended> answer) {}
+
+    private final String brokerGroup;
+    private final Proposals proposals;
+    private final WaitingMessages waiting;
+    private final WaitingBodies bodies;
+    private final InstantSource clock;
+    private final Executor workers;
+
+    // Guarded by this.
+    private final Deque<End> asked = new ArrayDeque<>();
+    private int rounds;
+
+    /** @param workers may read the state and the log */
+    public TransactionEnds(
+            String brokerGroup,
+            Proposals proposals,
+            WaitingMessages waiting,
+            WaitingBodies bodies,
+            InstantSource clock,
+            Executor workers) {
+        this.brokerGroup = brokerGroup;
+        this.proposals = proposals;
+        this.waiting = waiting;
+        this.bodies = bodies;
+        this.clock = clock;
+        this.workers = workers;
+    }
+
+    /** For clients and for operators. Any thread. */
+    public void end(RecallHandle id, boolean commit, Consumer<Ended> answer) {
+        // Here, the same ticket would name another transaction.
+        if (!id.brokerGroup().equals(brokerGroup)) {
+            answer.accept(Ended.ELSEWHERE);
+            return;
+        }
+        boolean full;
+        synchronized (this) {
+            full = asked.size() == ASKED_MAX;
+            if (!full) {
+                asked.add(new End(new Decision(id.topicId(), id.ticket(), commit), answer));
+                if (rounds == ROUNDS_MAX) {
+                    return;
+                }
+                rounds++;
+            }
+        }
+        if (full) {
+            answer.accept(Ended.BUSY);
+        } else {
+            workers.execute(this::round);
+        }
+    }
+
+    /**
+     * The same for tickets that follow each other. If they commit all of a compact batch, that is released as it is.
+     *
+     * @param answer called once for each, with its number in the run
+     */
+    void end(String ofGroup, TicketRun run, ObjIntConsumer<Ended> answer) {
+        Runnable singly = () -> {
+            for (int i = 0; i < run.getCount(); i++) {
+                int number = i;
+                RecallHandle id =
+                        new RecallHandle(ofGroup, run.getTopicId(), new Until.Commit(), run.getFirstTicket() + i, "");
+                end(id, run.getCommit(), ended -> answer.accept(ended, number));
+            }
+        };
+        // One alone is better off in an entry that it shares with others.
+        if (run.getCommit() && run.getCount() > 1 && ofGroup.equals(brokerGroup)) {
+            workers.execute(() -> commitWhole(run, answer, singly));
+        } else {
+            singly.run();
+        }
+    }
+
+    /** Only a short cut: unless it commits every one of them, each finds out for itself how it has ended. */
+    private void commitWhole(TicketRun run, ObjIntConsumer<Ended> answer, Runnable singly) {
+        Optional<CompactBatch> batch = wholeBatch(run);
+        if (batch.isEmpty()) {
+            singly.run();
+            return;
+        }
+        proposals.propose(
+                new ReleaseCompact(clock.millis(), run.getFirstTicket(), batch.get()),
+                Integer.class,
+                outcome -> workers.execute(() -> {
+                    if (outcome instanceof Proposals.Outcome.Done<Integer> waited && waited.result() < run.getCount()) {
+                        singly.run();
+                        return;
+                    }
+                    Ended all = outcome.isDone() ? Ended.DONE : undone(outcome);
+                    IntStream.range(0, run.getCount()).forEach(number -> answer.accept(all, number));
+                }));
+    }
+
+    private Optional<CompactBatch> wholeBatch(TicketRun run) {
+        try {
+            return waiting.find(run.getFirstTicket())
+                    .filter(first -> first.state() == WaitingMessage.State.HALF
+                            && first.topicId() == run.getTopicId()
+                            && first.isInLog()
+                            && first.ticket() == WaitingMessage.ticket(first.logIndex(), 0))
+                    .flatMap(first -> bodies.batch(first.logIndex()).compact())
+                    .filter(batch -> batch.count() == run.getCount());
+        } catch (RuntimeException e) {
+            // They may have been kept meanwhile. If not, each meets this again and answers for it.
+            log.debug("a batch cannot be released unchanged ticket={}", run.getFirstTicket(), e);
+            return Optional.empty();
+        }
+    }
+
+    private void round() {
+        Map<Decision, List<Consumer<Ended>>> ends = new LinkedHashMap<>();
+        synchronized (this) {
+            while (!asked.isEmpty() && ends.size() < ROUND_ENDS_MAX) {
+                End end = asked.remove();
+                ends.computeIfAbsent(end.decision, first -> new ArrayList<>(1)).add(end.answer);
+            }
+            if (ends.isEmpty()) {
+                rounds--;
+                return;
+            }
+        }
+        new Round(ends).begin();
+    }
+
+    /** Its entries are proposed together. The next round may begin when all of them have their outcome. */
+    private final class Round {
+
+        private final List<Decision> decisions;
+        private final Map<Decision, List<Consumer<Ended>>> unanswered;
+        private final long nowMillis = clock.millis();
+        private final BodyReads reads = new BodyReads(bodies);
+        /** Entries without an outcome, and one for the round itself until all are proposed. */
+        private final AtomicInteger open = new AtomicInteger(1);
+
+        Round(Map<Decision, List<Consumer<Ended>>> ends) {
+            this.decisions = List.copyOf(ends.keySet());
+            this.unanswered = new ConcurrentHashMap<>(ends);
+        }
+
+        void begin() {
+            try {
+                Releases commits = new Releases(
+                        nowMillis,
+                        (release, messages) -> propose(
+                                release,
+                                messages.stream()
+                                        .map(message -> new Decision(message.topicId(), message.ticket(), true))
+                                        .toList()));
+                for (Decision decision : decisions) {
+                    carefully(decision, () -> take(decision, commits));
+                }
+                commits.end();
+                reads.failure().ifPresent(why -> log.warn("transactions cannot be committed now reason={}", why));
+            } finally {
+                partIsOver();
+            }
+        }
+
+        private void take(Decision decision, Releases commits) {
+            Optional<WaitingMessage> found = decision.commit ? find(decision).flatMap(reads::whole) : find(decision);
+            if (found.isEmpty()) {
+                answerOnceConfirmed(decision);
+            } else if (found.get().state() != WaitingMessage.State.HALF) {
+                answer(decision, judge(found, decision.commit));
+            } else if (decision.commit) {
+                commits.add(found.get());
+            } else {
+                propose(found.get().withdrawal(nowMillis), List.of(decision));
+            }
+        }
+
+        /**
+         * Its producer gives the transaction up if there is none, and a leader that was replaced without noticing lacks
+         * the newest ones.
+         */
+        private void answerOnceConfirmed(Decision decision) {
+            open.incrementAndGet();
+            var unused = proposals
+                    .confirm()
+                    .whenCompleteAsync(
+                            (index, failure) -> {
+                                try {
+                                    carefully(decision, () -> {
+                                        // If it is there by now, the call comes again and finds it.
+                                        boolean comesAgain = failure != null
+                                                || find(decision).isPresent();
+                                        answer(decision, comesAgain ? Ended.NOT_LEADER : Ended.UNKNOWN_TRANSACTION);
+                                    });
+                                } finally {
+                                    partIsOver();
+                                }
+                            },
+                            workers);
+        }
+
+        private Optional<WaitingMessage> find(Decision decision) {
+            return waiting.find(decision.ticket).filter(message -> message.topicId() == decision.topicId);
+        }
+
+        /** What befalls one must not leave the others without an answer. */
+        private void carefully(Decision decision, Runnable task) {
+            try {
+                task.run();
+            } catch (WaitingBodies.UnreadableException e) {
+                answer(decision, Ended.UNREADABLE); // Logged once for the round.
+            } catch (StoreClosedException e) {
+                answer(decision, Ended.OUTCOME_UNKNOWN);
+            } catch (RuntimeException e) {
+                log.error("a transaction cannot be ended now ticket={}", decision.ticket, e);
+                answer(decision, Ended.OUTCOME_UNKNOWN);
+            }
+        }
+
+        private void propose(Command command, List<Decision> decisions) {
+            open.incrementAndGet();
+            proposals.propose(command, outcome -> workers.execute(() -> decided(decisions, outcome)));
+        }
+
+        private void decided(List<Decision> decisions, Proposals.Outcome<?> outcome) {
+            try {
+                for (Decision decision : decisions) {
+                    carefully(decision, () -> answer(decision, ended(decision, outcome)));
+                }
+            } finally {
+                partIsOver();
+            }
+        }
+
+        private Ended ended(Decision decision, Proposals.Outcome<?> outcome) {
+            if (outcome.isDone()) {
+                // Another entry may have ended it meanwhile: the state says how.
+                return judge(find(decision), decision.commit);
+            }
+            return undone(outcome);
+        }
+
+        private void answer(Decision decision, Ended ended) {
+            List<Consumer<Ended>> answers = unanswered.remove(decision);
+            if (answers != null) {
+                answers.forEach(answer -> answer.accept(ended));
+            }
+        }
+
+        private void partIsOver() {
+            if (open.decrementAndGet() == 0) {
+                workers.execute(TransactionEnds.this::round);
+            }
+        }
+    }
+
+    private static Ended undone(Proposals.Outcome<?> outcome) {
+        if (outcome instanceof Proposals.Outcome.Later) {
+            return Ended.BUSY;
+        }
+        return outcome instanceof Proposals.Outcome.Unknown ? Ended.OUTCOME_UNKNOWN : Ended.NOT_LEADER;
+    }
+
+    private static Ended judge(Optional<WaitingMessage> found, boolean commit) {
+        if (found.isEmpty()) {
+            return Ended.UNKNOWN_TRANSACTION;
+        }
+        boolean committed = found.get().state() == WaitingMessage.State.COMMITTED;
+        return committed == commit ? Ended.DONE : Ended.OPPOSITE;
+    }
+}

@@ -1,0 +1,75 @@
+package io.argosy.broker.leader.upgrade;
+
+import io.argosy.broker.state.feature.Feature;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+
+/**
+ * What this replica says it knows: all that its program does, or less while an operator wants to be able to go back to
+ * an older one. Stands in a file of the data folder, because the log has no place for it before the level has risen.
+ */
+public final class LevelHold {
+
+    static final String FILE = "feature-hold";
+
+    private final Path file;
+    private volatile int level;
+
+    private LevelHold(Path file, int level) {
+        this.file = file;
+        this.level = level;
+    }
+
+    /** @throws IOException if the file is there and cannot be read, or says something else */
+    public static LevelHold open(Path dataFolder) throws IOException {
+        Path file = dataFolder.resolve(FILE);
+        if (!Files.exists(file)) {
+            return new LevelHold(file, Feature.LEVEL_KNOWN);
+        }
+        String text = Files.readString(file).strip();
+        try {
+            return new LevelHold(file, Math.min(Integer.parseInt(text), Feature.LEVEL_KNOWN));
+        } catch (NumberFormatException e) {
+            throw new IOException(
+                    file + " must contain a feature level, but contains '" + text
+                            + "': delete the file, then recreate it with 'argosy raft features --hold N'",
+                    e);
+        }
+    }
+
+    /** Any thread. */
+    public int level() {
+        return level;
+    }
+
+    /** From now on this replica says that it knows no more than this; durable on return. */
+    public synchronized void hold(int newLevel) throws IOException {
+        if (newLevel >= Feature.LEVEL_KNOWN) {
+            Files.deleteIfExists(file);
+        } else {
+            Path written = file.resolveSibling(FILE + ".tmp");
+            try (FileChannel channel = FileChannel.open(
+                    written,
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.TRUNCATE_EXISTING,
+                    StandardOpenOption.WRITE)) {
+                ByteBuffer text = StandardCharsets.US_ASCII.encode(newLevel + "\n");
+                while (text.hasRemaining()) {
+                    channel.write(text);
+                }
+                channel.force(true);
+            }
+            Files.move(written, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        }
+        try (FileChannel folder = FileChannel.open(file.resolveSibling(""), StandardOpenOption.READ)) {
+            folder.force(true);
+        }
+        level = Math.min(newLevel, Feature.LEVEL_KNOWN);
+    }
+}

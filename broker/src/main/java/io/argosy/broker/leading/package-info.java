@@ -1,5 +1,0 @@
-/** The leading floor as one object, put together from its folders, and the calls of clients that it answers. */
-@NullMarked
-package io.argosy.broker.leading;
-
-import org.jspecify.annotations.NullMarked;

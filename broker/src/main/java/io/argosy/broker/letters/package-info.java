@@ -1,5 +1,0 @@
-/** Dead letters: how a message becomes one, by its last attempt, its age or an operator, and how it goes back. */
-@NullMarked
-package io.argosy.broker.letters;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,419 @@
+package io.argosy.broker.log.search;
+
+import io.argosy.broker.log.search.Life.Event;
+import io.argosy.broker.log.search.Life.Place;
+import io.argosy.broker.log.search.Life.What;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.Release;
+import io.argosy.broker.state.command.Until;
+import io.argosy.broker.state.command.Withdraw;
+import io.argosy.broker.state.group.ConsumeCommand;
+import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.message.MessageScan;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.raft.Entry;
+import io.argosy.raft.EntryType;
+import io.argosy.server.session.ClientKey;
+import io.argosy.wire.name.LetterProperties;
+import io.argosy.wire.name.ResourceNames;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.LongStream;
+
+/** Collects what the log says of one message: first where it came up, then what consumer groups did with it there. */
+final class LifeStory {
+
+    private static final int EVENTS_MAX = 2000;
+
+    /** A proof that came later does not tell when an entry was committed. */
+    private static final long PROOF_MILLIS_MAX = 1000;
+
+    /** After these a group has nothing to do with a message, unless it goes back. */
+    private static final Set<What> DONE = EnumSet.of(What.ACKNOWLEDGED, What.PASSED_OVER, What.DEAD_LETTER);
+
+    private static final Lease NO_LEASE = new Lease(0, 0, 0, "", 0, false);
+
+    /** A consumer group at one place. */
+    record Reader(String group, Place place) {}
+
+    private final MessageSearch messages;
+    private final LogSearch search;
+    private final List<Event> events = new ArrayList<>();
+    private final Set<Place> places = new HashSet<>();
+    private final Map<Place, String> targetGroups = new HashMap<>();
+    /** By the ticket of what waits. */
+    private final Map<Long, Appearance> waiting = new HashMap<>();
+
+    private final Map<Reader, Lease> leases = new HashMap<>();
+
+    /** The last entry in which an operator moved the group. */
+    private final Map<Reader, Long> moves = new HashMap<>();
+
+    private final MessageScan scan = new MessageScan();
+    private Optional<ByteBuffer> message = Optional.empty();
+    private long first = Long.MAX_VALUE;
+    private boolean whole = true;
+
+    LifeStory(MessageSearch messages) {
+        this.messages = messages;
+        this.search = messages.patientSearch();
+    }
+
+    Optional<ByteBuffer> message() {
+        return message;
+    }
+
+    Set<Place> places() {
+        return places;
+    }
+
+    boolean isWhole() {
+        return whole;
+    }
+
+    long readBytes() {
+        return search.scan().bytes();
+    }
+
+    /** In the order of the log. */
+    List<Event> events() {
+        return events.stream()
+                .sorted(Comparator.comparing(Event::logIndex))
+                .map(event -> event.group().isEmpty() ? withProof(event) : event)
+                .toList();
+    }
+
+    /**
+     * The commit lies between the time of the entry and its first proof: that this replica saw it applied, or a
+     * hand-out, since consumers get only what a majority has. A replica that was away, or has forgotten older moments,
+     * has a proof that is minutes late.
+     */
+    private Event withProof(Event event) {
+        LongStream taken = events.stream()
+                .filter(other ->
+                        other.logIndex() > event.logIndex() && !other.group().isEmpty())
+                .mapToLong(Event::millis);
+        return event.committedBy(LongStream.concat(taken, event.committedMillis().stream())
+                .filter(proof -> proof >= event.millis() && proof - event.millis() <= PROOF_MILLIS_MAX)
+                .min());
+    }
+
+    void tell(String id) {
+        long last = messages.applied();
+        // If its client's clock was wrong, it came before the time that is in its id.
+        for (Position from : List.of(Position.before(messages.madeAround(id)), MessageSearch.ORIGIN)) {
+            if (message.isEmpty()) {
+                whole = messages.visit(search, Wanted.id(id), from, Position.after(last), this::appeared)
+                        .isEmpty();
+            }
+        }
+        if (message.isEmpty()) {
+            return;
+        }
+        Set<Long> marks = new HashSet<>();
+        places.forEach(place -> {
+            marks.add(Marks.ofPlace(place.topicId(), place.queueId(), place.offset()));
+            marks.add(Marks.ofQueue(place.topicId(), place.queueId()));
+        });
+        waiting.keySet().forEach(ticket -> marks.add(Marks.ofTicket(ticket)));
+        whole &= search.entries(Math.max(first, messages.first()), last, part -> part.mayHaveAny(marks), entry -> {
+                    happened(entry);
+                    return events.size() < EVENTS_MAX;
+                })
+                .isEmpty();
+        whole &= events.size() < EVENTS_MAX && search.scan().damaged() == 0;
+    }
+
+    /** Whether the consumer group receives the copy at this position, which may have been redriven to another group. */
+    boolean isFor(String group, Place place) {
+        return targetGroups.getOrDefault(place, group).equals(group);
+    }
+
+    // ---- where the message came up
+
+    private boolean appeared(Appearance appearance) {
+        boolean repeated = !events.isEmpty()
+                && appearance.cause().filter(Release.Together.class::isInstance).isPresent();
+        if (appearance.cause().isPresent()
+                && !repeated
+                && wasRefused(
+                        appearance.topicId(), appearance.queueId(), appearance.logIndex(), appearance.ordinal())) {
+            return true;
+        }
+        if (message.isEmpty()) {
+            message = Optional.of(appearance.bytes());
+        }
+        first = Math.min(first, appearance.logIndex());
+        if (appearance.until().isPresent()) {
+            waiting.put(appearance.ticket(), appearance.withoutBytes());
+            Until until = appearance.until().get();
+            add(
+                    appearance,
+                    until instanceof Until.Time ? What.WAITS_FOR_TIME : What.WAITS_FOR_COMMIT,
+                    Place.NONE,
+                    until instanceof Until.Time time ? time.millis() : 0);
+            return events.size() < EVENTS_MAX;
+        }
+        OptionalLong offset = messages.stored()
+                .queues()
+                .offsetOf(appearance.topicId(), appearance.queueId(), appearance.logIndex(), appearance.ordinal());
+        if (offset.isPresent()) {
+            Place place = new Place(appearance.topicId(), appearance.queueId(), offset.getAsLong());
+            places.add(place);
+            if (appearance.cause().orElse(null) instanceof Release.RedriveToGroup redrive) {
+                targetGroups.put(place, redrive.targetGroup());
+            }
+        }
+        came(appearance, offset.orElse(Place.NONE));
+        return events.size() < EVENTS_MAX;
+    }
+
+    /**
+     * Messages with a cause come only if it still holds when the entry is applied. Not known of those that may have
+     * been deleted since.
+     */
+    private boolean wasRefused(int topicId, int queueId, long logIndex, int ordinal) {
+        QueueIndex queues = messages.stored().queues();
+        if (messages.stored().topics().topic(topicId).isEmpty()
+                || queues.offsetOf(topicId, queueId, logIndex, ordinal).isPresent()) {
+            return false;
+        }
+        return queues.minOffset(topicId, queueId) == 0
+                || queues.before(topicId, queueId, queues.offsetFrom(topicId, queueId, logIndex))
+                        .isPresent();
+    }
+
+    private boolean wasRefused(Entry entry, Release.Together together) {
+        return together.places().stream()
+                .filter(place -> place.count() > 0)
+                .findFirst()
+                .filter(place -> wasRefused(place.topicId(), place.queueId(), entry.index(), 0))
+                .isPresent();
+    }
+
+    private void came(Appearance appearance, long offset) {
+        Release.Cause cause = appearance.cause().orElse(null);
+        if (cause instanceof Release.Due) {
+            boolean timed = scan.scan(appearance.bytes()) && scan.hasDeliveryTimestamp();
+            add(appearance, timed ? What.CAME_DUE : What.COMMITTED, offset, 0);
+        } else if (cause != null && cause.movedMessage().isPresent()) {
+            Release.Settled settled = cause.movedMessage().get();
+            String group = settled.group();
+            boolean letter = !group.startsWith(ResourceNames.REDRIVE_PREFIX);
+            events.add(new Event(
+                    letter ? What.DEAD_LETTER : What.SENT_BACK,
+                    appearance.timestampMillis(),
+                    appearance.logIndex(),
+                    appearance.term(),
+                    new Place(settled.topicId(), settled.queueId(), settled.offset()),
+                    Optional.of(new Place(appearance.topicId(), appearance.queueId(), offset)),
+                    letter ? group : group.substring(ResourceNames.REDRIVE_PREFIX.length()),
+                    "",
+                    0,
+                    0,
+                    letter ? property(appearance.bytes(), LetterProperties.REASON) : "",
+                    letter ? property(appearance.bytes(), LetterProperties.FAILURE) : "",
+                    false,
+                    OptionalLong.empty()));
+        } else {
+            boolean again = offset == Place.NONE && !events.isEmpty();
+            add(appearance, again ? What.SENT_AGAIN : What.STORED, offset, 0);
+        }
+    }
+
+    private void add(Appearance appearance, What what, long offset, long untilMillis) {
+        events.add(new Event(
+                what,
+                appearance.timestampMillis(),
+                appearance.logIndex(),
+                appearance.term(),
+                new Place(appearance.topicId(), appearance.queueId(), offset),
+                Optional.empty(),
+                "",
+                "",
+                0,
+                untilMillis,
+                "",
+                "",
+                false,
+                messages.index().committedBy(appearance.logIndex())));
+    }
+
+    private String property(ByteBuffer bytes, String name) {
+        String[] found = {""};
+        if (scan.scan(bytes)) {
+            scan.userProperties((in, keyAt, keyLength, valueAt, valueLength) -> {
+                if (text(in, keyAt, keyLength).equals(name)) {
+                    found[0] = text(in, valueAt, valueLength);
+                }
+                return true;
+            });
+        }
+        return found[0];
+    }
+
+    private static String text(ByteBuffer bytes, int position, int length) {
+        return StandardCharsets.UTF_8.decode(bytes.slice(position, length)).toString();
+    }
+
+    // ---- what consumer groups did with it, and who withdrew it
+
+    private void happened(Entry entry) {
+        if (entry.type() != EntryType.COMMAND) {
+            return;
+        }
+        ByteBuffer payload = entry.payload();
+        switch (Command.kindOf(payload)) {
+            case CONSUME ->
+                ConsumeCommand.decode(payload)
+                        .changes()
+                        .forEach(change -> places.stream()
+                                .filter(place -> place.topicId()
+                                                == change.queue().topicId()
+                                        && place.queueId() == change.queue().queueId())
+                                .forEach(place -> changed(entry, place, change)));
+            case WITHDRAW -> {
+                Appearance held = waiting.get(Withdraw.decode(payload).ticket());
+                if (held != null) {
+                    add(entry, What.WITHDRAWN, new Place(held.topicId(), held.queueId(), Place.NONE), "");
+                }
+            }
+            case RELEASE -> {
+                if (Release.decode(payload).cause() instanceof Release.Together together
+                        && together.settled().stream().anyMatch(done -> places.contains(placeOf(done)))
+                        && !wasRefused(entry, together)) {
+                    together.settled().forEach(done -> {
+                        Place place = placeOf(done);
+                        if (places.contains(place)) {
+                            add(entry, What.ACKNOWLEDGED, place, done.group());
+                        }
+                    });
+                }
+            }
+            default -> {
+                // It says nothing of messages that are there.
+            }
+        }
+    }
+
+    private static Place placeOf(Release.Settled done) {
+        return new Place(done.topicId(), done.queueId(), done.offset());
+    }
+
+    private void changed(Entry entry, Place place, QueueChange changed) {
+        ProgressChange change = changed.change();
+        Reader reader = new Reader(changed.queue().group(), place);
+        long offset = place.offset();
+        if (change instanceof ProgressChange.Leased leased) {
+            if (offset >= leased.first() && offset < leased.first() + leased.count()) {
+                leased(entry, reader, leased.lease());
+            }
+        } else if (change instanceof ProgressChange.Acked acked) {
+            if (offset >= acked.first() && offset < acked.first() + acked.count()) {
+                Lease lease = leases.remove(reader);
+                // Without a hand-out filters did not want it; and a move of the group is no acknowledgement either.
+                if (lease == null || moves.getOrDefault(reader, 0L) == entry.index()) {
+                    passedOver(entry, reader);
+                } else {
+                    add(entry, What.ACKNOWLEDGED, place, reader.group);
+                }
+            }
+        } else if (change instanceof ProgressChange.Sought sought) {
+            moves.put(reader, entry.index());
+            leases.remove(reader);
+            if (sought.base() > offset) {
+                passedOver(entry, reader);
+            } else if (lastStep(entry, reader)
+                    .filter(step -> step != What.WENT_BACK)
+                    .isPresent()) {
+                add(entry, What.WENT_BACK, place, reader.group);
+            }
+        } else if (change instanceof ProgressChange.Skipped skipped) {
+            moves.put(reader, entry.index());
+            if (skipped.offset() > offset) {
+                passedOver(entry, reader);
+            }
+        }
+    }
+
+    /** Does not concern the message if the group was done with it. */
+    private void passedOver(Entry entry, Reader reader) {
+        // Where messages come in order, one move goes back to the first one that is in work, and on from there.
+        events.removeIf(event ->
+                event.logIndex() == entry.index() && event.what() == What.WENT_BACK && reader.equals(readerOf(event)));
+        if (lastStep(entry, reader).filter(DONE::contains).isEmpty()) {
+            add(entry, What.PASSED_OVER, reader.place, reader.group);
+        }
+    }
+
+    /** What the group did with the message before the entry ended; empty if it never had it. */
+    private Optional<What> lastStep(Entry entry, Reader reader) {
+        return events.stream()
+                .filter(event -> event.logIndex() <= entry.index() && reader.equals(readerOf(event)))
+                .reduce((one, next) -> next.logIndex() >= one.logIndex() ? next : one)
+                .map(Event::what);
+    }
+
+    private static Reader readerOf(Event event) {
+        return new Reader(event.group(), event.place());
+    }
+
+    private void leased(Entry entry, Reader reader, Lease lease) {
+        if (lease.isSkipped()) {
+            passedOver(entry, reader);
+        }
+        Lease before = leases.put(reader, lease);
+        if (lease.isStale()
+                || (before == null
+                        && lease.clientId().isEmpty()
+                        && lease.failure().isEmpty())) {
+            return; // No consumer has it.
+        }
+        boolean same = before != null
+                && before.attempt() == lease.attempt()
+                && before.clientId().equals(lease.clientId());
+        if (same
+                && (before.visibleAtMillis() == lease.visibleAtMillis()
+                        || lease.clientId().isEmpty())) {
+            return; // It became known that the answer arrived, or the message is kept from consumers while it is moved.
+        }
+        What what = lease.clientId().isEmpty() || lease.visibleAtMillis() <= Command.timestampMillisOf(entry.payload())
+                ? What.RETURNED
+                : same ? What.EXTENDED : What.TAKEN;
+        add(entry, what, reader.place, reader.group, lease);
+    }
+
+    private void add(Entry entry, What what, Place place, String group) {
+        add(entry, what, place, group, NO_LEASE);
+    }
+
+    private void add(Entry entry, What what, Place place, String group, Lease lease) {
+        events.add(new Event(
+                what,
+                Command.timestampMillisOf(entry.payload()),
+                entry.index(),
+                entry.term(),
+                place,
+                Optional.empty(),
+                group,
+                ClientKey.clientId(lease.clientId()),
+                lease.attempt(),
+                lease.visibleAtMillis(),
+                "",
+                lease.failure(),
+                false,
+                OptionalLong.empty()));
+    }
+}

@@ -1,0 +1,270 @@
+package io.argosy.broker.log.search;
+
+import io.argosy.broker.state.command.Command;
+import io.argosy.raft.Entry;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.RaftNode;
+import io.argosy.raft.RaftNode.NotCommittedException;
+import io.argosy.raft.RaftStatus;
+import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.WriteRate;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongPredicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes the filters of a replica's log, on a thread of its own that gives way to all others.
+ *
+ * <p>While the log is written at a high rate, new entries are not in the page cache, and an indexer that reads them from
+ * disk would never catch up. It then indexes only entries in the tail cache, and fills the gaps when the rate falls.
+ * Searches read the log where no filter exists.
+ */
+public final class LogIndexer implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(LogIndexer.class);
+
+    /** Of log with one filter. */
+    static final long PART_BYTES = 8 << 20;
+
+    /** How long it rests if there is nothing new, and after a part that it had to read from the disk. */
+    private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** At a high write rate, entries stay in the tail cache for about 100 ms. */
+    private static final long BUSY_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    private static final long REST_AFTER_TROUBLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private final RaftNode node;
+    private final InstantSource clock;
+    private final PartFiles files;
+    private final long partBytes;
+    private final LongPredicate isBusyAfter;
+    private final Thread thread;
+    private final Moments moments = new Moments();
+    private volatile boolean closed;
+
+    // Of its thread: the part that is being made.
+    private long from = 1;
+    private long next = 1;
+    private long bytes;
+    private long firstMillis;
+    private long lastMillis;
+    private long[] marks = new long[1 << 12];
+    private int count;
+    /** An entry of the part could not be read here; its peers may repair it, and then searches must look there. */
+    private boolean damaged;
+
+    private long noted = -1;
+    private long removals = -1;
+    private long knownFirst;
+
+    private long seenLogBytes = Long.MAX_VALUE;
+    private boolean busy;
+    /** Gaps below this index wait until the write rate falls; 0 if the indexer has skipped nothing. */
+    private long skippedTo;
+
+    @SuppressWarnings("ThreadPriorityCheck") // Only a hint: nothing depends on it.
+    private LogIndexer(RaftNode node, InstantSource clock, PartFiles files, long partBytes, LongPredicate isBusyAfter) {
+        this.isBusyAfter = isBusyAfter;
+        this.partBytes = partBytes;
+        this.node = node;
+        this.clock = clock;
+        this.files = files;
+        this.thread = new Thread(this::run, "log-indexer");
+        thread.setDaemon(true);
+        thread.setPriority(Thread.MIN_PRIORITY);
+    }
+
+    /** @param folder whose files may be deleted while the broker is down */
+    public static LogIndexer start(RaftNode node, InstantSource clock, Disk disk, Path folder) {
+        return start(node, clock, disk, folder, PART_BYTES, new WriteRate(System::nanoTime)::isHighAfter);
+    }
+
+    /**
+     * @param partBytes of log with one filter
+     * @param isBusyAfter as {@link WriteRate#isHighAfter}
+     */
+    static LogIndexer start(
+            RaftNode node, InstantSource clock, Disk disk, Path folder, long partBytes, LongPredicate isBusyAfter) {
+        LogIndexer indexer = new LogIndexer(node, clock, PartFiles.open(disk, folder), partBytes, isBusyAfter);
+        indexer.thread.start();
+        return indexer;
+    }
+
+    PartFiles files() {
+        return files;
+    }
+
+    /** By when the entry was committed, as far as this replica saw it; empty if nothing tells. */
+    OptionalLong committedBy(long index) {
+        OptionalLong open = moments.of(index);
+        Map.Entry<Long, Part> part = files.parts().floorEntry(index);
+        if (part == null || part.getValue().to() < index) {
+            return open;
+        }
+        return files.data(part.getValue())
+                .map(data -> Moments.in(data.moments(), index))
+                .orElse(OptionalLong.empty());
+    }
+
+    private void run() {
+        while (!closed) {
+            long rest = busy ? BUSY_REST_NANOS : REST_NANOS;
+            try {
+                if (work()) {
+                    rest = 0;
+                }
+            } catch (NotCommittedException e) {
+                log.debug("the log is being replaced", e);
+            } catch (IOException | RuntimeException e) {
+                log.warn("cannot write the search index; searches read the log directly", e);
+                begin(next);
+                rest = REST_AFTER_TROUBLE_NANOS;
+            }
+            if (rest > 0 && !closed) {
+                LockSupport.parkNanos(rest);
+            }
+        }
+    }
+
+    /** Returns whether there is more to do at once. */
+    private boolean work() throws IOException {
+        RaftStatus status = node.status();
+        long applied = status.appliedIndex();
+        busy = isBusyAfter.test(Math.max(0, status.logBytes() - seenLogBytes));
+        seenLogBytes = status.logBytes();
+        if (noted < 0) {
+            // What is there at the start was committed at some time before.
+            noted = Math.max(applied, node.status().lastIndex());
+            moments.begin(noted);
+        } else if (applied > noted) {
+            moments.add(applied, clock.millis());
+            noted = applied;
+        }
+        if (busy && next <= applied && node.log().cached(next).isEmpty()) {
+            skippedTo = applied + 1;
+            continueAt(skippedTo);
+        } else if (!busy && skippedTo > 0) {
+            continueAt(1);
+            skippedTo = 0;
+        }
+        long first = node.log().firstIndex();
+        Map.Entry<Long, Part> oldest = files.parts().firstEntry();
+        if (oldest != null && oldest.getValue().to() < first) {
+            files.trim(first);
+        }
+        // To step over all parts takes long: that is done only if some are gone, or older log came in front.
+        long removed = files.removals();
+        boolean all = removed != removals || first > from || first < knownFirst;
+        removals = removed;
+        knownFirst = first;
+        long gap = firstGap(all ? Math.max(first, skippedTo) : from);
+        if (gap != from) {
+            begin(gap);
+        }
+        Map.Entry<Long, Part> following = files.parts().higherEntry(next - 1);
+        long end = Math.min(applied, following == null ? Long.MAX_VALUE : following.getKey() - 1);
+        if (next > end) {
+            return false;
+        }
+        LogScan scan = new LogScan(node.log());
+        boolean whole = scan.visit(next, end, entry -> {
+            take(entry);
+            return bytes < partBytes && !closed && !(busy && scan.diskBytes() > 0);
+        });
+        damaged |= scan.damaged() > 0;
+        if (whole) {
+            next = end + 1; // Also if the last ones are damaged.
+        }
+        if (bytes >= partBytes || (following != null && next > end)) {
+            close(next - 1);
+            return scan.diskBytes() < partBytes / 2;
+        }
+        return false;
+    }
+
+    /** The first entry from there on that no part has. */
+    private long firstGap(long first) {
+        long gap = Math.max(1, first);
+        Map.Entry<Long, Part> part = files.parts().floorEntry(gap);
+        while (part != null && part.getValue().to() >= gap) {
+            gap = part.getValue().to() + 1;
+            part = files.parts().floorEntry(gap);
+        }
+        return gap;
+    }
+
+    /** Keeps the filter of the entries that were indexed so far. */
+    private void continueAt(long index) throws IOException {
+        if (next > from) {
+            close(next - 1);
+        }
+        begin(index);
+    }
+
+    private void begin(long index) {
+        from = index;
+        next = index;
+        bytes = 0;
+        firstMillis = 0;
+        lastMillis = 0;
+        count = 0;
+        damaged = false;
+    }
+
+    private void take(Entry entry) {
+        next = entry.index() + 1;
+        bytes += entry.frameBytes();
+        if (entry.type() == EntryType.COMMAND) {
+            long millis = Command.timestampMillisOf(entry.payload());
+            firstMillis = firstMillis == 0 ? millis : Math.min(firstMillis, millis);
+            lastMillis = Math.max(lastMillis, millis);
+            Marks.of(entry, this::add);
+        }
+    }
+
+    private void add(long mark) {
+        if (count == marks.length) {
+            marks = Arrays.copyOf(marks, 2 * count);
+        }
+        marks[count++] = mark;
+    }
+
+    private void close(long to) throws IOException {
+        Arrays.sort(marks, 0, count);
+        int distinct = 0;
+        for (int i = 0; i < count; i++) {
+            if (i == 0 || marks[i] != marks[i - 1]) {
+                marks[distinct++] = marks[i];
+            }
+        }
+        files.add(
+                new Part(from, to, firstMillis, lastMillis, bytes, new Part.Place(0, 0, 0, 0, 0, false)),
+                damaged ? Bloom.all() : Bloom.of(marks, distinct),
+                moments.encode(from, to));
+        if (skippedTo == 0) {
+            moments.forget(to); // Otherwise the gaps still need their times.
+        }
+        begin(to + 1);
+    }
+
+    @Override
+    public void close() throws IOException {
+        closed = true;
+        LockSupport.unpark(thread);
+        try {
+            thread.join();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        files.close();
+    }
+}

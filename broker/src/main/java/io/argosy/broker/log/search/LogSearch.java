@@ -1,0 +1,205 @@
+package io.argosy.broker.log.search;
+
+import io.argosy.raft.Entry;
+import io.argosy.raft.RaftNode.LogReader;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+/** Goes through the log part by part, and leaves out those that cannot have what is looked for. Not thread-safe. */
+final class LogSearch {
+
+    /** Where there is no filter, so many entries are looked at as one part: few at first, as each may be large. */
+    private static final int STRIDE_MIN = 64;
+
+    private static final int STRIDE_MAX = 4096;
+    private static final long STRIDE_BYTES = 1 << 20;
+
+    /** Of messages that are held to be shown from the last to the first: what one page may have. */
+    private static final int HELD_MAX = 1000;
+
+    private static final long HELD_BYTES_MAX = PageOfMessages.BYTES_MAX;
+
+    /**
+     * Entries, from the first to the last one.
+     *
+     * @param part whose filter tells of them; empty if there is none
+     */
+    private record Span(long from, long to, Optional<Part> part) {}
+
+    private final LogIndexer index;
+    private final LogScan scan;
+    private final BooleanSupplier over;
+    private int stride = STRIDE_MIN;
+
+    /** @param over time is up, or enough was read */
+    LogSearch(LogIndexer index, LogReader log, Predicate<LogScan> over) {
+        this.index = index;
+        this.scan = new LogScan(log);
+        this.over = () -> over.test(scan);
+    }
+
+    LogScan scan() {
+        return scan;
+    }
+
+    /** Whether time is up, or enough was read. */
+    boolean isOver() {
+        return over.getAsBoolean();
+    }
+
+    /** How the entries of a part are told from others. */
+    interface Sieve {
+        boolean mayBeIn(PartFiles.Data part);
+    }
+
+    /**
+     * Visits entries in [from, to] that may have what the sieve looks for, in their order.
+     *
+     * @return where to go on if time was up; empty if all were visited, or the visitor has seen enough
+     */
+    Optional<Long> entries(long from, long to, Sieve sieve, Predicate<Entry> visitor) {
+        long at = from;
+        while (at <= to) {
+            Span span = after(at, to);
+            if (mayHave(span, sieve) && !visit(span, span.to, visitor)) {
+                return Optional.empty();
+            }
+            at = span.to + 1;
+            if (at <= to && over.getAsBoolean()) {
+                return Optional.of(at);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * Visits wanted messages between two positions, from the first to the second: the newest come first if that one is
+     * the lower.
+     *
+     * @param visitor returns false when it has seen enough
+     * @return where to go on if time was up
+     */
+    Optional<Position> messages(
+            EntryMessages messages, Wanted wanted, Position from, Position to, Predicate<Appearance> visitor) {
+        return from.compareTo(to) <= 0
+                ? upwards(messages, wanted, from, to, visitor)
+                : downwards(messages, wanted, from, to, visitor);
+    }
+
+    private Optional<Position> upwards(
+            EntryMessages messages, Wanted wanted, Position from, Position to, Predicate<Appearance> visitor) {
+        boolean[] enough = {false};
+        return entries(from.logIndex(), to.logIndex(), wanted::mayBeIn, entry -> {
+                    messages.find(entry, wanted, each -> {
+                        if (!enough[0]
+                                && each.position().compareTo(from) > 0
+                                && each.position().compareTo(to) < 0) {
+                            enough[0] = !visitor.test(each);
+                        }
+                    });
+                    return !enough[0];
+                })
+                .map(Position::before);
+    }
+
+    private Optional<Position> downwards(
+            EntryMessages messages, Wanted wanted, Position from, Position to, Predicate<Appearance> visitor) {
+        long at = from.logIndex();
+        while (at >= to.logIndex()) {
+            Span span = before(at, to.logIndex());
+            Position below = from;
+            boolean more = mayHave(span, wanted::mayBeIn);
+            while (more) {
+                Newest newest = newest(messages, wanted, span, to, below);
+                while (!newest.held.isEmpty()) {
+                    Appearance next = newest.held.removeLast();
+                    below = next.position();
+                    if (!visitor.test(next)) {
+                        return Optional.empty();
+                    }
+                }
+                more = newest.left;
+                if (more && over.getAsBoolean()) {
+                    return Optional.of(below);
+                }
+            }
+            at = span.from - 1;
+            if (at >= to.logIndex() && over.getAsBoolean()) {
+                return Optional.of(Position.after(at));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** The last messages before a position, in their order; as many as there is room for, and at least one. */
+    private static final class Newest {
+        final Deque<Appearance> held = new ArrayDeque<>();
+        long bytes;
+        /** Others come before them. */
+        boolean left;
+
+        void add(Appearance next) {
+            held.addLast(next);
+            bytes += next.bytes().remaining();
+            while (held.size() > HELD_MAX || (bytes > HELD_BYTES_MAX && held.size() > 1)) {
+                bytes -= held.removeFirst().bytes().remaining();
+                left = true;
+            }
+        }
+    }
+
+    private Newest newest(EntryMessages messages, Wanted wanted, Span span, Position after, Position below) {
+        Newest newest = new Newest();
+        visit(span, Math.min(span.to, below.logIndex()), entry -> {
+            messages.find(entry, wanted, each -> {
+                if (each.position().compareTo(after) > 0 && each.position().compareTo(below) < 0) {
+                    newest.add(each);
+                }
+            });
+            return true;
+        });
+        return newest;
+    }
+
+    private boolean visit(Span span, long to, Predicate<Entry> visitor) {
+        long before = scan.bytes();
+        boolean all = scan.visit(span.from, to, visitor);
+        if (span.part.isEmpty()) {
+            stride = scan.bytes() - before < STRIDE_BYTES ? Math.min(STRIDE_MAX, 2 * stride) : STRIDE_MIN;
+        }
+        return all;
+    }
+
+    private Span after(long at, long last) {
+        Map.Entry<Long, Part> part = index.files().parts().floorEntry(at);
+        if (part != null && part.getValue().to() >= at) {
+            return new Span(at, Math.min(last, part.getValue().to()), Optional.of(part.getValue()));
+        }
+        Long next = index.files().parts().higherKey(at);
+        long end = Math.min(last, at + stride - 1);
+        return new Span(at, next == null ? end : Math.min(end, next - 1), Optional.empty());
+    }
+
+    private Span before(long at, long first) {
+        Map.Entry<Long, Part> part = index.files().parts().floorEntry(at);
+        if (part != null && part.getValue().to() >= at) {
+            return new Span(Math.max(first, part.getKey()), at, Optional.of(part.getValue()));
+        }
+        long begin = Math.max(first, at - stride + 1);
+        return new Span(part == null ? begin : Math.max(begin, part.getValue().to() + 1), at, Optional.empty());
+    }
+
+    private boolean mayHave(Span span, Sieve sieve) {
+        if (span.part.isPresent()) {
+            Optional<PartFiles.Data> data = index.files().data(span.part.get());
+            if (data.isPresent()) {
+                return sieve.mayBeIn(data.get());
+            }
+        }
+        return true;
+    }
+}

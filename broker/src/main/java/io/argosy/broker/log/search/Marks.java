@@ -1,0 +1,187 @@
+package io.argosy.broker.log.search;
+
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.Hold;
+import io.argosy.broker.state.command.HoldCompact;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishMulti;
+import io.argosy.broker.state.command.Release;
+import io.argosy.broker.state.command.ReleaseCompact;
+import io.argosy.broker.state.command.Withdraw;
+import io.argosy.broker.state.group.ConsumeCommand;
+import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.message.SystemFields;
+import io.argosy.raft.Entry;
+import io.argosy.raft.EntryType;
+import io.argosy.wire.batch.BytesHash;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactCursor;
+import io.argosy.wire.batch.MessageIds;
+import java.nio.ByteBuffer;
+import java.util.Set;
+import java.util.function.LongConsumer;
+
+/**
+ * What an entry of the log can be found by, as hashes: ids and keys of its messages, and the places in queues whose
+ * messages a consumer group took or was done with. Equal hashes prove nothing.
+ */
+final class Marks {
+
+    /** Places that are marked as one. */
+    private static final int BLOCK_BITS = 8;
+
+    /** A change of more blocks counts as one of the whole queue. */
+    private static final int BLOCKS_MAX = 64;
+
+    // One for each kind of mark.
+    private static final long ID = 0x6d1f4c2ab5e80397L;
+    private static final long BATCH = 0x27b1c8f06e9d3a54L;
+    private static final long KEY = 0x59a3e7d10c48b62fL;
+    private static final long TICKET = 0x13c6f9280be57d4aL;
+    private static final long PLACE = 0x7e02d85b9f164ca3L;
+    private static final long QUEUE = 0x4b95a07e36d2c18fL;
+
+    private Marks() {}
+
+    /** What a message with the id may be found by: it was sent alone, or in a compact batch. */
+    static Set<Long> ofId(String messageId) {
+        long alone = BytesHash.hash(messageId, ID);
+        if (messageId.length() != MessageIds.LENGTH || !messageId.matches("01[0-9A-F]{32}")) {
+            return Set.of(alone);
+        }
+        return Set.of(
+                alone,
+                batch(
+                        Long.parseUnsignedLong(messageId.substring(2, 18), 16),
+                        Integer.parseUnsignedInt(messageId.substring(18, 26), 16)));
+    }
+
+    private static long batch(long producer, int idSeconds) {
+        return BytesHash.mix(BytesHash.mix(BATCH ^ producer) ^ idSeconds);
+    }
+
+    /** The same in all topics: a filter that is asked once for each of a thousand topics always says yes. */
+    static long ofKey(String key) {
+        return BytesHash.hash(key, KEY);
+    }
+
+    /** As filters of the first format have it. */
+    static long ofKeyInTopic(int topicId, String key) {
+        return BytesHash.hash(key, KEY ^ topicId);
+    }
+
+    private static long ofKey(ByteBuffer bytes, int position, int length) {
+        return BytesHash.hash(bytes, position, length, KEY);
+    }
+
+    static long ofTicket(long ticket) {
+        return BytesHash.mix(TICKET ^ ticket);
+    }
+
+    /** What some consumer group did with the message there. */
+    static long ofPlace(int topicId, int queueId, long offset) {
+        return BytesHash.mix(ofQueue(topicId, queueId) ^ PLACE ^ (offset >>> BLOCK_BITS));
+    }
+
+    /** That a consumer group went elsewhere in the queue. */
+    static long ofQueue(int topicId, int queueId) {
+        return BytesHash.mix(QUEUE ^ ((long) topicId << 32 | queueId));
+    }
+
+    /** Shows all of an entry, some more than once. */
+    static void of(Entry entry, LongConsumer marks) {
+        if (entry.type() != EntryType.COMMAND) {
+            return;
+        }
+        ByteBuffer payload = entry.payload();
+        switch (Command.kindOf(payload)) {
+            case PUBLISH -> of(PublishBatch.of(payload), marks);
+            case PUBLISH_COMPACT -> of(CompactBatch.of(payload), marks);
+            case PUBLISH_MULTI -> PublishMulti.decode(payload).batches().forEach(batch -> of(batch, marks));
+            case HOLD -> of(Hold.decode(payload).messages(), marks);
+            case RELEASE -> of(Release.decode(payload), marks);
+            case HOLD_COMPACT -> of(HoldCompact.decode(payload).batch(), marks);
+            case RELEASE_COMPACT -> of(ReleaseCompact.decode(payload).batch(), marks);
+            case WITHDRAW -> marks.accept(ofTicket(Withdraw.decode(payload).ticket()));
+            case CONSUME -> ConsumeCommand.decode(payload).changes().forEach(change -> of(change, marks));
+            default -> {
+                // Of topics, groups and the log itself.
+            }
+        }
+    }
+
+    private static void of(PublishBatch batch, LongConsumer marks) {
+        ByteBuffer bytes = batch.encode();
+        int position = batch.messagesPosition();
+        for (int ordinal = 0; ordinal < batch.count(); ordinal++) {
+            int length = batch.messageLength(ordinal);
+            long id = SystemFields.messageIdOf(bytes, position, length);
+            if (id != SystemFields.ABSENT) {
+                marks.accept(BytesHash.hash(bytes, (int) (id >> 32), (int) id, ID));
+            }
+            SystemFields.texts(bytes, position, length, SystemFields.KEYS, (in, at, size) -> {
+                marks.accept(ofKey(in, at, size));
+                return true;
+            });
+            position += length;
+        }
+    }
+
+    private static void of(CompactBatch batch, LongConsumer marks) {
+        marks.accept(batch(batch.producer(), batch.idSeconds()));
+        if (!batch.hasAttributes()) {
+            return;
+        }
+        CompactCursor cursor = batch.cursor();
+        while (cursor.next()) {
+            SystemFields.textsOf(
+                    batch.bytes(),
+                    cursor.systemPosition(),
+                    cursor.systemLength(),
+                    SystemFields.KEYS,
+                    (in, at, size) -> {
+                        marks.accept(ofKey(in, at, size));
+                        return true;
+                    });
+        }
+    }
+
+    private static void of(Release release, LongConsumer marks) {
+        of(release.messages(), marks);
+        if (release.cause() instanceof Release.Together together) {
+            together.settled().forEach(settled -> of(settled, marks));
+        } else {
+            release.cause().movedMessage().ifPresent(settled -> of(settled, marks));
+        }
+    }
+
+    private static void of(Release.Settled done, LongConsumer marks) {
+        marks.accept(ofPlace(done.topicId(), done.queueId(), done.offset()));
+    }
+
+    private static void of(QueueChange changed, LongConsumer marks) {
+        ProgressChange change = changed.change();
+        int topicId = changed.queue().topicId();
+        int queueId = changed.queue().queueId();
+        if (change instanceof ProgressChange.Leased leased) {
+            of(topicId, queueId, leased.first(), leased.count(), marks);
+        } else if (change instanceof ProgressChange.Acked acked) {
+            of(topicId, queueId, acked.first(), acked.count(), marks);
+        } else if (!(change instanceof ProgressChange.PullCommitted)) {
+            marks.accept(ofQueue(topicId, queueId));
+        }
+    }
+
+    private static void of(int topicId, int queueId, long first, int count, LongConsumer marks) {
+        long firstBlock = first >>> BLOCK_BITS;
+        long lastBlock = (first + count - 1) >>> BLOCK_BITS;
+        if (lastBlock - firstBlock >= BLOCKS_MAX) {
+            marks.accept(ofQueue(topicId, queueId));
+            return;
+        }
+        for (long block = firstBlock; block <= lastBlock; block++) {
+            marks.accept(ofPlace(topicId, queueId, block << BLOCK_BITS));
+        }
+    }
+}

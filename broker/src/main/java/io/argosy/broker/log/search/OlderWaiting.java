@@ -1,0 +1,90 @@
+package io.argosy.broker.log.search;
+
+import com.google.protobuf.Timestamp;
+import io.argosy.broker.state.command.Until;
+import io.argosy.broker.state.pending.WaitingMessage;
+import io.argosy.broker.state.pending.WaitingMessages;
+import io.argosy.proto.v2.Message;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+/**
+ * Finds messages that wait for longer than the log is kept: only the state has them. Their positions are those that
+ * they had in the log.
+ */
+record OlderWaiting(WaitingMessages waiting) {
+
+    private static final int ORDINAL_BITS = 16;
+
+    /**
+     * Visits wanted messages between two positions, from the first to the second.
+     *
+     * @param visitor returns false when it has seen enough
+     * @return where to go on if time was up
+     */
+    Optional<Position> messages(
+            Wanted wanted, Position from, Position to, BooleanSupplier over, Predicate<Appearance> visitor) {
+        if (waiting.totals().messages() == 0) {
+            return Optional.empty();
+        }
+        boolean upwards = from.compareTo(to) <= 0;
+        long[] last = {-1};
+        boolean[] isLeft = {false};
+        waiting.scanOwnRows(ticketAfter(upwards ? from : to), ticketFrom(upwards ? to : from), !upwards, message -> {
+            if (last[0] >= 0 && over.getAsBoolean()) {
+                isLeft[0] = true;
+                return false;
+            }
+            last[0] = message.ticket();
+            return !message.isPending()
+                    || !wanted.is(message.bytes(), 0, message.bytes().remaining(), message.topicId())
+                    || visitor.test(appearance(message));
+        });
+        return isLeft[0] ? Optional.of(position(last[0])) : Optional.empty();
+    }
+
+    /** The lowest one after the position. */
+    private static long ticketAfter(Position position) {
+        return WaitingMessage.ticket(position.logIndex(), 0) + Math.min(position.ordinal() + 1, 1 << ORDINAL_BITS);
+    }
+
+    /** The lowest one that is not before the position. */
+    private static long ticketFrom(Position position) {
+        return WaitingMessage.ticket(position.logIndex(), 0) + Math.max(position.ordinal(), 0);
+    }
+
+    private static Position position(long ticket) {
+        return new Position(ticket >>> ORDINAL_BITS, (int) (ticket & ((1 << ORDINAL_BITS) - 1)));
+    }
+
+    private static Appearance appearance(WaitingMessage message) {
+        boolean half = message.state() == WaitingMessage.State.HALF;
+        Position position = position(message.ticket());
+        return new Appearance(
+                position.logIndex(),
+                0,
+                position.ordinal(),
+                half ? message.dueMillis() : bornMillis(message.bytes()),
+                message.topicId(),
+                message.queueId(),
+                Optional.of(half ? new Until.Commit() : new Until.Time(message.dueMillis())),
+                Optional.empty(),
+                message.bytes());
+    }
+
+    /** The state does not say when it came; its client says when it was made. */
+    private static long bornMillis(ByteBuffer bytes) {
+        try {
+            Timestamp born =
+                    Message.parseFrom(bytes.duplicate()).getSystemProperties().getBornTimestamp();
+            long seconds = born.getSeconds();
+            return 1000 * seconds + born.getNanos() / 1_000_000;
+        } catch (IOException e) {
+            throw new UncheckedIOException("a delayed or half message cannot be read", e);
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package io.argosy.broker.log.search;
+
+import java.util.Optional;
+
+/** Where a search goes on: a message in the log, or a place between two. Written as {@code 123:4}. */
+record Position(long logIndex, int ordinal) implements Comparable<Position> {
+
+    private static final int AFTER_ALL = 1 << 16;
+
+    static Position before(long logIndex) {
+        return new Position(logIndex, -1);
+    }
+
+    static Position after(long logIndex) {
+        return new Position(logIndex, AFTER_ALL);
+    }
+
+    static Optional<Position> parse(String text) {
+        if (!text.matches("\\d{1,18}:-?\\d{1,5}")) {
+            return Optional.empty();
+        }
+        int colon = text.indexOf(':');
+        return Optional.of(
+                new Position(Long.parseLong(text.substring(0, colon)), Integer.parseInt(text.substring(colon + 1))));
+    }
+
+    @Override
+    public int compareTo(Position other) {
+        return logIndex == other.logIndex
+                ? Integer.compare(ordinal, other.ordinal)
+                : Long.compare(logIndex, other.logIndex);
+    }
+
+    @Override
+    public String toString() {
+        return logIndex + ":" + ordinal;
+    }
+}

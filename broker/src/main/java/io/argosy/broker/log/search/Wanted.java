@@ -1,0 +1,107 @@
+package io.argosy.broker.log.search;
+
+import io.argosy.broker.state.message.SystemFields;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactCursor;
+import io.argosy.wire.batch.MessageIds;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Set;
+import java.util.function.IntConsumer;
+
+/** What a search looks for in the log. */
+interface Wanted {
+
+    /** Whether a part of the log may have it. */
+    boolean mayBeIn(PartFiles.Data part);
+
+    /** Of a message that goes to the topic. */
+    boolean is(ByteBuffer bytes, int position, int length, int topicId);
+
+    /** Shows which messages of the batch it is, in their order. */
+    void in(CompactBatch batch, IntConsumer ordinals);
+
+    /** The message with the id: one, or none, in each entry. */
+    static Wanted id(String id) {
+        byte[] text = id.getBytes(StandardCharsets.UTF_8);
+        Set<Long> marks = Marks.ofId(id);
+        return new Wanted() {
+            @Override
+            public boolean mayBeIn(PartFiles.Data part) {
+                return part.mayHaveAny(marks);
+            }
+
+            @Override
+            public boolean is(ByteBuffer bytes, int position, int length, int topicId) {
+                long found = SystemFields.messageIdOf(bytes, position, length);
+                return found != SystemFields.ABSENT && equal(bytes, (int) (found >> 32), (int) found, text);
+            }
+
+            @Override
+            public void in(CompactBatch batch, IntConsumer ordinals) {
+                if (id.length() != MessageIds.LENGTH
+                        || !id.startsWith(batch.messageId(0).substring(0, 26))) {
+                    return;
+                }
+                int counter = Integer.parseUnsignedInt(id.substring(26), 16) - batch.idCounter();
+                if (counter >= 0 && counter < batch.count()) {
+                    ordinals.accept(counter);
+                }
+            }
+        };
+    }
+
+    /** Messages of the topics with the key. */
+    static Wanted key(Set<Integer> topicIds, String key) {
+        byte[] text = key.getBytes(StandardCharsets.UTF_8);
+        List<Long> mark = List.of(Marks.ofKey(key));
+        List<Long> olderMarks =
+                topicIds.stream().map(id -> Marks.ofKeyInTopic(id, key)).toList();
+        return new Wanted() {
+            @Override
+            public boolean mayBeIn(PartFiles.Data part) {
+                return part.mayHaveAny(part.keysByTopic() ? olderMarks : mark);
+            }
+
+            @Override
+            public boolean is(ByteBuffer bytes, int position, int length, int topicId) {
+                boolean[] found = {false};
+                if (topicIds.contains(topicId)) {
+                    SystemFields.texts(bytes, position, length, SystemFields.KEYS, (in, at, size) -> {
+                        found[0] = equal(in, at, size, text);
+                        return !found[0];
+                    });
+                }
+                return found[0];
+            }
+
+            @Override
+            public void in(CompactBatch batch, IntConsumer ordinals) {
+                if (!topicIds.contains(batch.topicId()) || !batch.hasAttributes()) {
+                    return;
+                }
+                CompactCursor cursor = batch.cursor();
+                while (cursor.next()) {
+                    int ordinal = cursor.ordinal();
+                    SystemFields.textsOf(
+                            batch.bytes(),
+                            cursor.systemPosition(),
+                            cursor.systemLength(),
+                            SystemFields.KEYS,
+                            (in, at, size) -> {
+                                boolean found = equal(in, at, size, text);
+                                if (found) {
+                                    ordinals.accept(ordinal);
+                                }
+                                return !found;
+                            });
+                }
+            }
+        };
+    }
+
+    private static boolean equal(ByteBuffer bytes, int position, int length, byte[] text) {
+        return length == text.length && bytes.slice(position, length).equals(ByteBuffer.wrap(text));
+    }
+}

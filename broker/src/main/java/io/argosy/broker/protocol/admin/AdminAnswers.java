@@ -1,0 +1,125 @@
+package io.argosy.broker.protocol.admin;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.state.command.OldRetention;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.MemberInfo;
+import io.argosy.proto.v1.TopicInfo;
+import io.argosy.raft.Member;
+import io.argosy.raft.Membership;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.stub.StreamObserver;
+import java.nio.ByteBuffer;
+import java.util.UUID;
+import java.util.concurrent.CompletionException;
+
+/** Pieces of answers. */
+final class AdminAnswers {
+
+    static final AdminStatus OK =
+            AdminStatus.newBuilder().setCode(AdminCode.ADMIN_CODE_OK).build();
+
+    private static final int PAGE_DEFAULT = 1000;
+    private static final int PAGE_MAX = 10_000;
+
+    private AdminAnswers() {}
+
+    static AdminStatus status(AdminCode code, String message) {
+        return AdminStatus.newBuilder().setCode(code).setMessage(message).build();
+    }
+
+    static AdminStatus noLeader(String groupName) {
+        return status(
+                AdminCode.ADMIN_CODE_NO_LEADER,
+                "broker group " + groupName
+                        + " has no leader at the moment: try again in a second. If the error persists, run 'argosy"
+                        + " cluster status' to see which replicas are down");
+    }
+
+    /**
+     * How a change of a consumer group ended.
+     *
+     * @param command shows whether it happened
+     */
+    static AdminStatus ofGroupChange(Outcome<?> outcome, String command) {
+        if (outcome.isDone()) {
+            return OK;
+        }
+        if (outcome instanceof Outcome.Refused<?> refused) {
+            return status(
+                    AdminCode.ADMIN_CODE_FAILED_PRECONDITION, refused.why().text());
+        }
+        if (outcome instanceof Outcome.NotLeader) {
+            return status(
+                    AdminCode.ADMIN_CODE_NO_LEADER,
+                    "the leader changed, and the request had no effect: try again in a second");
+        }
+        return status(
+                AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME,
+                outcome.isLater()
+                        ? "the log is not accepting writes, so the change has not been applied yet. The consumer"
+                                + " group waits until the log accepts writes again: run 'argosy cluster status' to see why"
+                        : "the leader changed while the request was in flight: run '" + command
+                                + "' to see whether it took effect");
+    }
+
+    /** An answer of the method that has a status and nothing else. */
+    @SuppressWarnings("unchecked") // It is built from the method's own answer.
+    static <A> A of(MethodDescriptor<?, A> method, AdminStatus status) {
+        Message empty = (Message) ((PrototypeMarshaller<A>) method.getResponseMarshaller()).getMessagePrototype();
+        return (A) empty.newBuilderForType()
+                .setField(empty.getDescriptorForType().findFieldByName("status"), status)
+                .build();
+    }
+
+    static <T> void answer(StreamObserver<T> answers, T answer) {
+        answers.onNext(answer);
+        answers.onCompleted();
+    }
+
+    static MemberInfo info(Member member, Membership membership) {
+        return MemberInfo.newBuilder()
+                .setReplicaId(member.id().value())
+                .setStoreUuid(bytes(member.storeUuid()))
+                .setVoter(membership.voter(member.id()).isPresent())
+                .setPriority(member.priority())
+                .setPeerAddress(member.peerAddress())
+                .build();
+    }
+
+    static TopicInfo info(TopicView topic, long nowMillis) {
+        OldRetention old = nowMillis < topic.oldRetention().untilMillis() ? topic.oldRetention() : OldRetention.NONE;
+        return TopicInfo.newBuilder()
+                .setName(topic.name())
+                .setTopicId(topic.topicId())
+                .setQueueCount(topic.queueCount())
+                .setRetentionMillis(topic.retention().toMillis())
+                .setWhenFull(TopicWords.told(topic.whenFull()))
+                .setType(TopicWords.told(topic.type()))
+                .setPermission(TopicWords.told(topic.permission()))
+                .setChangedMillis(topic.changedMillis())
+                .setOldRetentionMillis(old.retention().toMillis())
+                .setOldRetentionUntilMillis(old.untilMillis())
+                .build();
+    }
+
+    static ByteString bytes(UUID uuid) {
+        ByteBuffer bytes = ByteBuffer.allocate(2 * Long.BYTES);
+        bytes.putLong(uuid.getMostSignificantBits()).putLong(uuid.getLeastSignificantBits());
+        return ByteString.copyFrom(bytes.flip());
+    }
+
+    /** @return how many items a page has, if so many are asked for */
+    static int page(int limit) {
+        return limit <= 0 ? PAGE_DEFAULT : Math.min(limit, PAGE_MAX);
+    }
+
+    static Throwable cause(Throwable failure) {
+        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+    }
+}

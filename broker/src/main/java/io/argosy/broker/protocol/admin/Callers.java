@@ -1,0 +1,193 @@
+package io.argosy.broker.protocol.admin;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.leader.access.ClientRights;
+import io.argosy.broker.leader.access.Noticed;
+import io.argosy.broker.leader.access.WrongSecrets;
+import io.argosy.proto.v1.PassedOnBy;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.wire.access.AccessTable;
+import io.argosy.wire.access.Identity;
+import io.argosy.wire.auth.PeerAuthenticator;
+import io.argosy.wire.name.Addresses;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Finds out who makes an operator's call; its command asks {@link Operator#current}. */
+final class Callers {
+
+    private static final Metadata.Key<byte[]> PASSED_ON_BY =
+            Metadata.Key.of("argosy-passed-on-by-bin", Metadata.BINARY_BYTE_MARSHALLER);
+
+    /** From where a call is refused to where that is noted; no caller sees it. */
+    private static final Metadata.Key<byte[]> REFUSED_AT =
+            Metadata.Key.of("argosy-refused-at-bin", Metadata.BINARY_BYTE_MARSHALLER);
+
+    private Callers() {}
+
+    /** @param resource that the caller lacks a right to; may be empty */
+    static Metadata refusedAt(String resource) {
+        Metadata trailers = new Metadata();
+        trailers.put(REFUSED_AT, resource.getBytes(StandardCharsets.UTF_8));
+        return trailers;
+    }
+
+    /** For a call that goes to another replica on behalf of the operator. */
+    static Metadata passedOnBy(Operator operator) {
+        Metadata headers = new Metadata();
+        headers.put(PASSED_ON_BY, operator.told().toByteArray());
+        return headers;
+    }
+
+    /** On a port that the cluster secret guards. */
+    static final class WithSecret implements ServerInterceptor {
+        private final ClientRights rights;
+
+        WithSecret(ClientRights rights) {
+            this.rights = rights;
+        }
+
+        @Override
+        public <Q, A> ServerCall.Listener<Q> interceptCall(
+                ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+            boolean isPassedOn = headers.containsKey(LeaderAdmin.FORWARDED);
+            PassedOnBy by;
+            try {
+                by = isPassedOn ? passedOnBy(headers) : PassedOnBy.getDefaultInstance();
+            } catch (InvalidProtocolBufferException e) {
+                call.close(Status.INVALID_ARGUMENT.withDescription("the caller cannot be identified"), new Metadata());
+                return new ServerCall.Listener<>() {};
+            }
+            boolean isHere = by.equals(PassedOnBy.getDefaultInstance());
+            Operator operator = new Operator(
+                    by.getUser(),
+                    isHere
+                            ? Optional.ofNullable(PeerAuthenticator.PRINCIPAL.get())
+                                    .orElse("")
+                            : by.getPrincipal(),
+                    isHere ? addressOf(call) : by.getAddress(),
+                    isPrivate(call),
+                    isPassedOn,
+                    rights.table());
+            return Contexts.interceptCall(operator.in(Context.current()), call, headers, next);
+        }
+
+        private static PassedOnBy passedOnBy(Metadata headers) throws InvalidProtocolBufferException {
+            byte[] told = headers.get(PASSED_ON_BY);
+            return told == null ? PassedOnBy.getDefaultInstance() : PassedOnBy.parseFrom(told);
+        }
+    }
+
+    /** On the port for clients: by the signature that clients send, whether access control is on or not. */
+    static final class Users implements ServerInterceptor {
+        private final ClientRights rights;
+        private final Noticed noticed;
+        private final WrongSecrets wrong;
+
+        Users(ClientRights rights) {
+            this.rights = rights;
+            this.noticed = rights.missing().operators();
+            this.wrong = noticed.wrongSecrets();
+        }
+
+        @Override
+        public <Q, A> ServerCall.Listener<Q> interceptCall(
+                ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+            ClientHeaders told = ClientHeaders.of(headers);
+            String address = addressOf(call);
+            AccessTable table = rights.table();
+            Identity identity = identify(table, told, Addresses.host(address));
+            if (!identity.isKnown()) {
+                if (identity.equals(Identity.NONE)) {
+                    return refuse(
+                            call,
+                            Status.UNAUTHENTICATED,
+                            "administrative commands on this port require a user and its secret");
+                }
+                noticed.failedLogin(address, AccessTable.accessKey(told.authorization()), identity.problem());
+                return refuse(call, Status.UNAUTHENTICATED, identity.problem());
+            }
+            Operator operator = new Operator(identity.user(), "", address, isPrivate(call), false, table);
+            ServerCall<Q, A> watched = new Watched<>(call, operator, noticed);
+            if (!operator.isPrivate() && table.signaturesEnd()) {
+                return refuse(
+                        watched,
+                        Status.PERMISSION_DENIED,
+                        "this command was sent in plaintext, which exposes the credentials of user '" + identity.user()
+                                + "': add --tls, or --tls-insecure if the broker uses a self-signed certificate");
+            }
+            return Contexts.interceptCall(operator.in(Context.current()), watched, headers, next);
+        }
+
+        private Identity identify(AccessTable table, ClientHeaders told, String host) {
+            // The right secret always gets through: else anybody could keep a user out by wrong ones.
+            Identity identity = table.identifyOperator(told);
+            String user = AccessTable.accessKey(told.authorization());
+            if (identity.isKnown()) {
+                wrong.right(host, user);
+            } else if (identity.isUnknownKey()) {
+                return wrong.wrong(host, user)
+                        .map(often -> new Identity("", often))
+                        .orElse(identity);
+            }
+            return identity;
+        }
+
+        private static <Q, A> ServerCall.Listener<Q> refuse(ServerCall<Q, A> call, Status status, String why) {
+            call.close(status.withDescription(why), new Metadata());
+            return new ServerCall.Listener<>() {};
+        }
+    }
+
+    /** Tells of a command that its user had no right to. */
+    private static final class Watched<Q, A> extends SimpleForwardingServerCall<Q, A> {
+        private final Operator operator;
+        private final Noticed noticed;
+
+        Watched(ServerCall<Q, A> call, Operator operator, Noticed noticed) {
+            super(call);
+            this.operator = operator;
+            this.noticed = noticed;
+        }
+
+        @Override
+        public void close(Status end, Metadata trailers) {
+            @Nullable Iterable<byte[]> resources = trailers.removeAll(REFUSED_AT);
+            if (end.getCode() == Status.Code.PERMISSION_DENIED) {
+                noticed.refused(
+                        operator.told(),
+                        String.valueOf(getMethodDescriptor().getBareMethodName()),
+                        resources == null ? "" : new String(resources.iterator().next(), StandardCharsets.UTF_8),
+                        String.valueOf(end.getDescription()));
+            }
+            super.close(end, trailers);
+        }
+    }
+
+    private static String addressOf(ServerCall<?, ?> call) {
+        return remote(call) instanceof InetSocketAddress address ? Addresses.text(address) : "";
+    }
+
+    private static @Nullable SocketAddress remote(ServerCall<?, ?> call) {
+        return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+    }
+
+    private static boolean isPrivate(ServerCall<?, ?> call) {
+        return ClientConnection.isEncrypted(call)
+                || (remote(call) instanceof InetSocketAddress address
+                        && address.getAddress().isLoopbackAddress());
+    }
+}

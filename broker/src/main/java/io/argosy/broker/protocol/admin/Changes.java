@@ -1,0 +1,234 @@
+package io.argosy.broker.protocol.admin;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import io.argosy.broker.leader.access.Noticed;
+import io.argosy.broker.leader.core.Proposals;
+import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.state.audit.ChangeLog;
+import io.argosy.broker.state.command.NoteChange;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.ChangeNote;
+import io.argosy.proto.v1.ChangeOutcome;
+import io.argosy.proto.v1.ListChangesRequest;
+import io.argosy.proto.v1.ListChangesResponse;
+import io.argosy.proto.v1.NoteChangeRequest;
+import io.argosy.proto.v1.NoteChangeResponse;
+import io.argosy.proto.v1.NoteKind;
+import io.argosy.proto.v1.NotedChange;
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Has the leader note what operators do, writes it into the server's log, and tells of it. */
+final class Changes {
+
+    /** One line for each note, so that they can be collected elsewhere. */
+    private static final Logger log = LoggerFactory.getLogger("audit");
+
+    /** Of one user: no other one's notes give way to them. */
+    private static final int KEPT_OF_A_USER = 1_000;
+
+    /** Of users and rights, and of callers that are no users. */
+    private static final int KEPT = 10_000;
+
+    private final AdminParts parts;
+    private final LeaderAdmin leaderAdmin;
+    private final InstantSource clock;
+    private final Noticed noticed;
+
+    Changes(AdminParts parts, LeaderAdmin leaderAdmin, InstantSource clock) {
+        this.parts = parts;
+        this.leaderAdmin = leaderAdmin;
+        this.clock = clock;
+        this.noticed = parts.rights().missing().operators();
+        noticed.into(this::notice);
+    }
+
+    /** What is noted beyond changes. */
+    Noticed noticed() {
+        return noticed;
+    }
+
+    private void notice(ChangeNote note) {
+        if (!isMoreNoted()) {
+            write(0, note);
+            return;
+        }
+        var unused = note(note).thenAccept(answer -> {
+            if (answer.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
+                write(0, note);
+            }
+        });
+    }
+
+    /** Not before all replicas know the command. */
+    boolean areNoted() {
+        return parts.state().features().isOn(Feature.AUDIT);
+    }
+
+    /** Whether there is room for more than changes, which would push out those. */
+    boolean isMoreNoted() {
+        return parts.state().features().isOn(Feature.AUDIT_ROOMS);
+    }
+
+    /**
+     * Notes what an operator is about to do.
+     *
+     * @return its number, or why it is not noted; never fails
+     */
+    CompletableFuture<NoteChangeResponse> note(ChangeNote note) {
+        return note(NoteChange.NEW, note).thenApply(answer -> {
+            if (answer.getStatus().getCode() == AdminCode.ADMIN_CODE_OK) {
+                write(answer.getNumber(), note);
+            }
+            return answer;
+        });
+    }
+
+    /** Notes how it ended; as {@link #note(ChangeNote)}. */
+    CompletableFuture<NoteChangeResponse> ended(long about, ChangeOutcome outcome) {
+        if (outcome.getCode() != AdminCode.ADMIN_CODE_OK) {
+            log.info("change={} was not applied code={} why={}", about, outcome.getCode(), outcome.getMessage());
+        }
+        return note(about, outcome);
+    }
+
+    /** @param number 0 if it is only in the log */
+    static void write(long number, ChangeNote note) {
+        log.info(
+                "change={} kind={} user={} address={} what={} {} details={}",
+                number,
+                note.getKind().name().replace("NOTE_KIND_", "").toLowerCase(Locale.ROOT),
+                note.getBy().getUser().isEmpty() ? "-" : note.getBy().getUser(),
+                note.getBy().getAddress(),
+                note.getAction(),
+                note.getResource(),
+                note.getDetails());
+    }
+
+    /** @param about as {@link NoteChange} has it */
+    private CompletableFuture<NoteChangeResponse> note(long about, MessageLite content) {
+        NoteChangeRequest request = NoteChangeRequest.newBuilder()
+                .setAbout(about)
+                .setContent(content.toByteString())
+                .build();
+        CompletableFuture<NoteChangeResponse> noted = new CompletableFuture<>();
+        propose(request, outcome -> {
+            if (outcome instanceof Outcome.NotLeader<Long> elsewhere
+                    && elsewhere.leader().isPresent()) {
+                var unused = leaderAdmin
+                        .ask(elsewhere.leader().get(), AdminGrpc.getNoteChangeMethod(), request)
+                        .whenComplete((answer, failure) -> noted.complete(
+                                failure == null
+                                        ? answer
+                                        : refused(AdminAnswers.status(
+                                                AdminCode.ADMIN_CODE_NO_LEADER,
+                                                "nothing was changed because the leader did not respond: "
+                                                        + AdminAnswers.cause(failure)))));
+            } else {
+                noted.complete(answer(outcome));
+            }
+        });
+        return noted;
+    }
+
+    /** For another replica. */
+    void note(NoteChangeRequest request, OperatorCall<NoteChangeResponse> call) {
+        propose(request, outcome -> call.answer(answer(outcome)));
+    }
+
+    private void propose(NoteChangeRequest request, Consumer<Outcome<Long>> listener) {
+        parts.leading().proposals().propose(command(request), Long.class, listener);
+    }
+
+    private NoteChange command(NoteChangeRequest request) {
+        ByteBuffer content = request.getContent().asReadOnlyByteBuffer();
+        if (request.getAbout() != NoteChange.NEW || !isMoreNoted()) {
+            return new NoteChange(clock.millis(), request.getAbout(), content);
+        }
+        ChangeNote note = read(content);
+        String user = note.getBy().getUser();
+        String room = switch (note.getKind()) {
+            case NOTE_KIND_RIGHTS -> "rights";
+            case NOTE_KIND_LOGIN -> "login";
+            case NOTE_KIND_READ -> "read:" + user;
+            case NOTE_KIND_REFUSED -> "refused:" + user;
+            case NOTE_KIND_CHANGE, UNRECOGNIZED -> "change:" + user;
+        };
+        int kept = user.isEmpty() || note.getKind() == NoteKind.NOTE_KIND_RIGHTS ? KEPT : KEPT_OF_A_USER;
+        return new NoteChange(clock.millis(), NoteChange.NEW, room, kept, content);
+    }
+
+    /** One that cannot be read is of a newer program, and has the room of those without a user. */
+    private static ChangeNote read(ByteBuffer content) {
+        try {
+            return ChangeNote.parseFrom(content.duplicate());
+        } catch (InvalidProtocolBufferException e) {
+            log.debug("a note of another program", e);
+            return ChangeNote.getDefaultInstance();
+        }
+    }
+
+    private NoteChangeResponse answer(Proposals.Outcome<Long> outcome) {
+        if (outcome instanceof Outcome.Done<Long> done) {
+            return NoteChangeResponse.newBuilder()
+                    .setStatus(AdminAnswers.OK)
+                    .setNumber(done.result())
+                    .build();
+        }
+        if (outcome instanceof Outcome.Later<Long> busy) {
+            return refused(AdminAnswers.status(
+                    AdminCode.ADMIN_CODE_FAILED_PRECONDITION, busy.reason() + "; try again in a moment"));
+        }
+        return refused(AdminAnswers.noLeader(parts.groupName()));
+    }
+
+    private static NoteChangeResponse refused(AdminStatus why) {
+        return NoteChangeResponse.newBuilder().setStatus(why).build();
+    }
+
+    void list(ListChangesRequest request, OperatorCall<ListChangesResponse> call) {
+        int size = AdminAnswers.page(request.getLimit());
+        List<NoteKind> kinds = request.getKindsCount() == 0
+                ? List.of(NoteKind.NOTE_KIND_CHANGE, NoteKind.NOTE_KIND_RIGHTS)
+                : request.getKindsList();
+        List<ChangeLog.Change> found = parts.state()
+                .changes()
+                .newest(
+                        request.getBefore(),
+                        request.getSinceMillis(),
+                        size + 1,
+                        note -> kinds.contains(read(note).getKind()));
+        ListChangesResponse.Builder response =
+                ListChangesResponse.newBuilder().setStatus(AdminAnswers.OK).setMore(found.size() > size);
+        try {
+            for (ChangeLog.Change change : found.subList(0, Math.min(size, found.size()))) {
+                response.addChanges(told(change));
+            }
+        } catch (InvalidProtocolBufferException e) {
+            response.clear()
+                    .setStatus(AdminAnswers.status(AdminCode.ADMIN_CODE_INTERNAL, "cannot parse an audit event: " + e));
+        }
+        call.answer(response.build());
+    }
+
+    private static NotedChange told(ChangeLog.Change change) throws InvalidProtocolBufferException {
+        NotedChange.Builder told = NotedChange.newBuilder()
+                .setNumber(change.number())
+                .setAtMillis(change.millis())
+                .setNote(ChangeNote.parseFrom(change.note()));
+        if (change.outcome().isPresent()) {
+            told.setOutcome(ChangeOutcome.parseFrom(change.outcome().get()));
+        }
+        return told.build();
+    }
+}

@@ -1,0 +1,90 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.leader.session.SeenClient;
+import io.argosy.proto.v1.ClientEnd;
+import io.argosy.proto.v1.ClientInfo;
+import io.argosy.proto.v1.ListClientsRequest;
+import io.argosy.proto.v1.ListClientsResponse;
+import io.argosy.proto.v2.ClientType;
+import io.argosy.wire.access.Right.Action;
+import io.argosy.wire.access.Right.Resource;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Clients: only the leader hears of all of them. */
+record ClientCommands(ClientRegistry clients) {
+
+    void list(ListClientsRequest request, OperatorCall<ListClientsResponse> call) {
+        call.answer(page(request));
+    }
+
+    private ListClientsResponse page(ListClientsRequest request) {
+        int size = AdminAnswers.page(request.getLimit());
+        Operator operator = Operator.current();
+        List<SeenClient> found = seen(operator, request, size + 1);
+        ListClientsResponse.Builder response =
+                ListClientsResponse.newBuilder().setStatus(AdminAnswers.OK).setMore(found.size() > size);
+        found.stream().limit(size).map(client -> info(client, operator)).forEach(response::addClients);
+        return response.build();
+    }
+
+    /** At least so many, if there are, of those that the operator may know of. */
+    private List<SeenClient> seen(Operator operator, ListClientsRequest request, int count) {
+        List<SeenClient> seen = new ArrayList<>();
+        String after = request.getAfter();
+        while (true) {
+            List<SeenClient> next = clients.list(after, count, request.getGroup());
+            next.stream().filter(client -> sees(operator, client)).forEach(seen::add);
+            if (next.size() < count || seen.size() >= count) {
+                return seen;
+            }
+            after = next.get(next.size() - 1).clientId();
+        }
+    }
+
+    private static boolean sees(Operator operator, SeenClient client) {
+        return seesAll(operator)
+                || (client.group().isEmpty()
+                        ? client.topics().names().stream().anyMatch(operator::seesTopic)
+                        : operator.seesGroup(client.group()));
+    }
+
+    private static boolean seesAll(Operator operator) {
+        return operator.may(Action.DESCRIBE, Resource.CLUSTER, "");
+    }
+
+    private static ClientInfo info(SeenClient client, Operator operator) {
+        // A consumer group tells which topics it reads.
+        boolean whole = !client.group().isEmpty() || seesAll(operator);
+        ClientInfo.Builder info = ClientInfo.newBuilder()
+                .setClientId(client.clientId())
+                .setClientType(
+                        client.type() == ClientType.UNRECOGNIZED
+                                ? 0
+                                : client.type().getNumber())
+                .setGroup(client.group())
+                .addAllTopics(client.topics().names().stream()
+                        .filter(topic -> whole || operator.seesTopic(topic))
+                        .toList())
+                .setMoreTopics(client.topics().more())
+                .setLanguage(client.program().language())
+                .setVersion(client.program().version())
+                .setAddress(client.program().address())
+                .setNamespace(client.program().namespace())
+                .setUser(client.user())
+                .setReplicaId(client.replica())
+                .setSilentMillis(client.silent().toMillis())
+                .setEnd(
+                        switch (client.end()) {
+                            case NONE -> ClientEnd.CLIENT_END_NONE;
+                            case GOODBYE -> ClientEnd.CLIENT_END_GOODBYE;
+                            case SILENCE -> ClientEnd.CLIENT_END_SILENCE;
+                        })
+                .setLeftMillis(client.left().toMillis());
+        if (!client.group().isEmpty()) {
+            info.setTakenPerSecond(client.takenPerSecond());
+        }
+        return info.build();
+    }
+}

@@ -1,0 +1,390 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.leases.AbsentFilter;
+import io.argosy.broker.leader.remoting.RemotingGroups;
+import io.argosy.broker.leader.session.GroupReading;
+import io.argosy.broker.state.command.KeepFilters;
+import io.argosy.broker.state.command.KeptFilter;
+import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.group.GroupViews.GroupView;
+import io.argosy.broker.state.group.GroupViews.QueueView;
+import io.argosy.broker.state.group.QueueRef;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.ConsumerMode;
+import io.argosy.proto.v1.DeleteGroupRequest;
+import io.argosy.proto.v1.DeleteGroupResponse;
+import io.argosy.proto.v1.DescribeGroupRequest;
+import io.argosy.proto.v1.DescribeGroupResponse;
+import io.argosy.proto.v1.DropFilterRequest;
+import io.argosy.proto.v1.DropFilterResponse;
+import io.argosy.proto.v1.FailingMessage;
+import io.argosy.proto.v1.ForgetTopicRequest;
+import io.argosy.proto.v1.ForgetTopicResponse;
+import io.argosy.proto.v1.GroupFilter;
+import io.argosy.proto.v1.GroupQueueInfo;
+import io.argosy.proto.v1.ListGroupsRequest;
+import io.argosy.proto.v1.ListGroupsResponse;
+import io.argosy.proto.v1.PausedGroup;
+import io.argosy.proto.v1.RefusedFilter;
+import io.argosy.server.session.ClientKey;
+import io.grpc.Context;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Consumer groups. */
+final class ConsumerGroupCommands {
+
+    private static final Logger log = LoggerFactory.getLogger(ConsumerGroupCommands.class);
+
+    private static final int FAILING_OF_QUEUE_MAX = 10;
+
+    private static final int HOLDERS_MAX = 20;
+
+    private final AdminParts parts;
+    private final InstantSource clock;
+    private final Figures figures;
+
+    ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
+        this.clock = clock;
+        this.parts = parts;
+        this.figures = Figures.of(parts);
+    }
+
+    void listGroups(ListGroupsRequest request, OperatorCall<ListGroupsResponse> call) {
+        Operator operator = Operator.current();
+        Map<String, GroupReading> readings = parts.leading().clients().readings();
+        SortedSet<String> all = new TreeSet<>(parts.state().progress().groups());
+        // If all that its consumers asked for was refused, nothing is stored of the group yet.
+        readings.forEach((name, reading) -> {
+            if (reading.hasRefusedFilter()) {
+                all.add(name);
+            }
+        });
+        // Nor is anything stored for broadcasting consumers.
+        all.addAll(parts.leading().remotingGroups().names());
+        List<String> after = all.stream()
+                .filter(name -> name.compareTo(request.getAfter()) > 0)
+                .filter(operator::seesGroup)
+                .limit(AdminAnswers.page(request.getLimit()) + 1L)
+                .toList();
+        List<String> page = after.subList(0, Math.min(after.size(), AdminAnswers.page(request.getLimit())));
+        ListGroupsResponse.Builder response = ListGroupsResponse.newBuilder()
+                .setStatus(AdminAnswers.OK)
+                .addAllGroups(page)
+                .setMore(after.size() > page.size());
+        for (String name : page) {
+            parts.state()
+                    .progress()
+                    .settings(name)
+                    .pause()
+                    .filter(pause -> pause.untilMillis() > clock.millis())
+                    .ifPresent(pause -> response.addPaused(PausedGroup.newBuilder()
+                            .setName(name)
+                            .setUntilMillis(pause.untilMillis())
+                            .setReason(pause.reason())));
+        }
+        ListGroupsResponse names = response.build();
+        if (!request.getFigures()) {
+            call.answer(names);
+            return;
+        }
+        call.leadOr(
+                names,
+                () -> call.answer(response.addAllFigures(figures.ofGroups(page, readings))
+                        .setFiguresMillis(clock.millis())
+                        .build()));
+    }
+
+    void describeGroup(DescribeGroupRequest request, OperatorCall<DescribeGroupResponse> call) {
+        if (parts.state().progress().group(request.getName()).isPresent()) {
+            describeSettled(request, call);
+        } else {
+            // A consumer has its first messages a moment before its group is in the log.
+            parts.leading().consuming().whenSettled(Context.current().wrap(() -> describeSettled(request, call)));
+        }
+    }
+
+    private void describeSettled(DescribeGroupRequest request, OperatorCall<DescribeGroupResponse> call) {
+        List<RefusedFilter> refused = figures.refusedFilters(request.getName());
+        RemotingGroups remoting = parts.leading().remotingGroups();
+        Optional<ConsumerMode> mode = remoting.mode(request.getName());
+        // Nothing is stored of a group whose consumers broadcast, or whose filters were all rejected.
+        Optional<GroupView> found = parts.state()
+                .progress()
+                .group(request.getName())
+                .or(() -> refused.isEmpty() && mode.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(new GroupView(request.getName(), 0, 0, List.of(), Map.of())));
+        if (found.isEmpty()) {
+            call.end(noSuchGroup(request.getName()));
+            return;
+        }
+        DescribeGroupResponse.Builder response = DescribeGroupResponse.newBuilder()
+                .setStatus(AdminAnswers.OK)
+                .setName(found.get().name())
+                .addAllClientIds(clients(found.get()))
+                .putAllInFlightByClient(largestHolders(found.get()))
+                .setSettings(GroupSettingCommands.info(parts.state(), request.getName()))
+                .addAllFilters(filters(found.get()))
+                .addAllRefusedFilters(refused)
+                .setGroupId(found.get().groupId())
+                .addAllConflicts(remoting.conflicts(request.getName()))
+                .setCanComeBack(call.canBeUndone());
+        mode.ifPresent(response::setRemotingMode);
+        ContentRights rights =
+                new ContentRights(Operator.current(), parts.state().topics());
+        CompletableFuture<List<FailingMessage>> failing = new FailingMessages(
+                        parts.leading().consuming().queueMessages(), this::topicName, rights)
+                .of(parts.state().progress().failing(request.getName(), FAILING_OF_QUEUE_MAX));
+        response.addAllFailures(
+                new GroupFailures(parts.state().progress(), parts.state().topics()).of(request.getName(), rights));
+        for (QueueView queue : found.get().queues()) {
+            response.addQueues(GroupQueueInfo.newBuilder()
+                    .setTopic(topicName(queue.topicId()))
+                    .setQueueId(queue.queueId())
+                    .setMinOffset(parts.state().queues().minOffset(queue.topicId(), queue.queueId()))
+                    .setMaxOffset(parts.state().queues().maxOffset(queue.topicId(), queue.queueId()))
+                    .setBaseOffset(queue.base())
+                    .setAcknowledgedAboveBase(queue.ackedAbove())
+                    .setInFlight(queue.inFlight())
+                    .setPulledOffset(
+                            remoting.pulledOffset(new QueueRef(request.getName(), queue.topicId(), queue.queueId())))
+                    .setLastConsumedMillis(lastConsumedMillis(queue))
+                    .setLag(queue.lag())
+                    .setDeletedUnread(queue.deletedUnread()));
+        }
+        parts.leading().consuming().absentFilters(request.getName(), absent -> {
+            for (AbsentFilter filter : absent) {
+                response.addAbsentFilters(io.argosy.proto.v1.AbsentFilter.newBuilder()
+                        .setTopic(filter.topic())
+                        .setExpression(filter.filter().expression())
+                        .setSql(filter.filter().sql())
+                        .setSinceMillis(filter.filter().usedMillis())
+                        .setMessages(filter.messages())
+                        .setMore(filter.more()));
+            }
+            var unused = failing.thenAccept(
+                    messages -> call.answer(response.addAllFailing(messages).build()));
+        });
+    }
+
+    private long lastConsumedMillis(QueueView queue) {
+        long offset = queue.base() - 1;
+        return offset < parts.state().queues().minOffset(queue.topicId(), queue.queueId())
+                ? 0
+                : parts.state()
+                        .queues()
+                        .millisAt(queue.topicId(), queue.queueId(), offset)
+                        .orElse(0);
+    }
+
+    void dropFilter(DropFilterRequest request, OperatorCall<DropFilterResponse> call) {
+        String group = request.getGroup();
+        String expression = request.getExpression().strip();
+        int topicId = parts.state()
+                .topics()
+                .topic(request.getTopic())
+                .map(TopicView::topicId)
+                .orElse(0);
+        List<KeptFilter> found = parts.state().progress().keptFilters(group, topicId).stream()
+                .filter(kept -> kept.expression().strip().equals(expression))
+                .toList();
+        boolean inUse = filters(group, request.getTopic()).stream()
+                .anyMatch(filter -> filter.expression().strip().equals(expression));
+        if (inUse) {
+            call.refuse(
+                    AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+                    "a consumer in consumer group " + group + " uses the filter " + expression
+                            + ", or used it less than 2 minutes ago: stop the consumer first");
+        } else if (found.isEmpty()) {
+            call.refuse(
+                    AdminCode.ADMIN_CODE_NOT_FOUND,
+                    "no messages in topic " + request.getTopic() + " are waiting for the filter " + expression
+                            + " of consumer group " + group + "; run 'argosy group describe' to list the filters");
+        } else {
+            log.info("filter dropped; the messages kept for it are skipped group={} filter={}", group, expression);
+            List<KeptFilter> dropped = found.stream()
+                    .map(kept -> new KeptFilter(kept.sql(), kept.expression(), 0))
+                    .toList();
+            call.change(
+                    new KeepFilters(clock.millis(), group, topicId, dropped),
+                    Object.class,
+                    applied -> DropFilterResponse.newBuilder()
+                            .setStatus(AdminAnswers.OK)
+                            .build());
+        }
+    }
+
+    private String topicName(int topicId) {
+        return parts.state().topics().topic(topicId).map(TopicView::name).orElse("(deleted, id " + topicId + ")");
+    }
+
+    void deleteGroup(DeleteGroupRequest request, OperatorCall<DeleteGroupResponse> call) {
+        String name = request.getName();
+        boolean stored = parts.state().progress().group(name).isPresent();
+        if (!stored && !parts.leading().offsetConsumers().isRecordedAsBroadcast(name)) {
+            call.end(noSuchGroup(name));
+            return;
+        }
+        log.info("consumer group deletion requested group={}", name);
+        if (refusesForConsumers(parts, name, call)) {
+            return;
+        }
+        parts.leading().remotingGroups().forget(name, anyTopic -> true);
+        parts.leading().offsetConsumers().groupDeleted(name);
+        if (!stored) {
+            // A broadcast group has no offsets, so only its record existed, and there is nothing to restore.
+            call.end(AdminAnswers.OK);
+            return;
+        }
+        long untilMillis = call.deletedUntil(request.getForGood(), clock.millis());
+        parts.leading()
+                .consuming()
+                .deleteGroup(
+                        name,
+                        untilMillis,
+                        outcome -> call.answer(DeleteGroupResponse.newBuilder()
+                                .setStatus(AdminAnswers.ofGroupChange(outcome, "argosy group list"))
+                                .setUntilMillis(outcome.isDone() ? untilMillis : 0)
+                                .build()));
+    }
+
+    /** Refuses the call if consumers of the group are connected; false if there are none. */
+    static boolean refusesForConsumers(AdminParts parts, String name, OperatorCall<?> call) {
+        List<String> clients = parts.leading().clients().clientsOf(name);
+        if (!clients.isEmpty()) {
+            call.refuse(
+                    AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+                    "consumer group " + name + " has connected consumers: " + String.join(", ", clients)
+                            + "; stop them first. A killed consumer is considered connected for 2 minutes");
+        }
+        return !clients.isEmpty() || refusesAfterFailover(parts, name, call);
+    }
+
+    /** Rejects the call if the group may have consumers that this leader does not know yet; false if it knows all. */
+    private static boolean refusesAfterFailover(AdminParts parts, String name, OperatorCall<?> call) {
+        Optional<String> problem = parts.leading().offsetConsumers().failoverProblem(name);
+        problem.ifPresent(why -> call.refuse(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, why));
+        return problem.isPresent();
+    }
+
+    void forgetTopic(ForgetTopicRequest request, OperatorCall<ForgetTopicResponse> call) {
+        // The group may have begun a moment ago.
+        parts.leading().consuming().whenSettled(() -> forgetSettled(request.getGroup(), request.getTopic(), call));
+    }
+
+    private void forgetSettled(String group, String topic, OperatorCall<ForgetTopicResponse> call) {
+        Optional<GroupView> found = parts.state().progress().group(group);
+        if (found.isEmpty()) {
+            call.end(noSuchGroup(group));
+            return;
+        }
+        Optional<Integer> topicId = parts.state()
+                .topics()
+                .topic(topic)
+                .map(TopicView::topicId)
+                .filter(id -> found.get().queues().stream().anyMatch(queue -> queue.topicId() == id));
+        if (topicId.isEmpty()) {
+            call.refuse(
+                    AdminCode.ADMIN_CODE_NOT_FOUND,
+                    "consumer group " + group + " has not consumed from topic " + topic
+                            + "; run 'argosy group describe' to list its topics");
+            return;
+        }
+        GroupReading reading = parts.leading().clients().readings().get(group);
+        if (reading != null && reading.reads(topic)) {
+            call.refuse(
+                    AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+                    "consumer group " + group + " is still reading topic " + topic
+                            + ": stop its consumers first. A killed consumer is considered connected for up to 2 minutes");
+            return;
+        }
+        if (refusesAfterFailover(parts, group, call)) {
+            return;
+        }
+        log.info("removing a topic from a consumer group group={} topic={}", group, topic);
+        parts.leading().remotingGroups().forget(group, id -> id == topicId.get());
+        parts.leading()
+                .consuming()
+                .forgetTopic(
+                        group,
+                        topicId.get(),
+                        outcome -> call.end(AdminAnswers.ofGroupChange(outcome, "argosy group describe")));
+    }
+
+    private static AdminStatus noSuchGroup(String name) {
+        return AdminAnswers.status(
+                AdminCode.ADMIN_CODE_NOT_FOUND,
+                "there is no consumer group " + name + "; run 'argosy group list' to list the consumer groups");
+    }
+
+    /** What living consumers of the group want of the topic. */
+    private Set<Filter> filters(String group, String topic) {
+        return parts.leading().clients().filters(group, topic).orElse(Set.of());
+    }
+
+    /** A new leader knows the filters of remoting consumers before those of all clients. */
+    private Stream<GroupFilter> shownFilters(String group, String topic) {
+        Set<Filter> all = filters(group, topic);
+        return all.isEmpty()
+                ? parts.leading().remotingGroups().filters(group, topic).stream()
+                        .map(filter -> groupFilter(topic, filter.getText(), filter.getSql()))
+                : all.stream()
+                        .map(filter ->
+                                groupFilter(topic, filter.isAll() ? "*" : filter.expression(), filter.isOfSql()));
+    }
+
+    private static GroupFilter groupFilter(String topic, String expression, boolean sql) {
+        return GroupFilter.newBuilder()
+                .setTopic(topic)
+                .setExpression(expression)
+                .setSql(sql)
+                .build();
+    }
+
+    private List<GroupFilter> filters(GroupView group) {
+        // Broadcasting consumers have no stored offsets.
+        Stream<Integer> subscribed = parts.leading().remotingGroups().topics(group.name()).stream()
+                .flatMap(name -> parts.state().topics().topic(name).stream())
+                .map(TopicView::topicId);
+        return Stream.concat(group.queues().stream().map(QueueView::topicId), subscribed)
+                .distinct()
+                .flatMap(id -> parts.state().topics().topic(id).stream())
+                .flatMap(topic -> shownFilters(group.name(), topic.name()))
+                .sorted(Comparator.comparing(GroupFilter::getTopic).thenComparing(GroupFilter::getExpression))
+                .toList();
+    }
+
+    /** Clients that hold messages, and those that wait for some: a client that acknowledges at once holds none. */
+    private static Map<String, Long> largestHolders(GroupView group) {
+        return group.inFlightByClient().entrySet().stream()
+                .filter(holder -> !holder.getKey().isEmpty())
+                .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
+                .limit(HOLDERS_MAX)
+                .collect(Collectors.toMap(
+                        holder -> ClientKey.clientId(holder.getKey()), Map.Entry::getValue, Long::sum));
+    }
+
+    private List<String> clients(GroupView group) {
+        return Stream.concat(
+                        group.clientIds().stream().map(ClientKey::clientId),
+                        parts.leading().clients().clientsOf(group.name()).stream())
+                .filter(id -> !id.isEmpty()) // No client has a message that waits for its next attempt.
+                .distinct()
+                .sorted()
+                .toList();
+    }
+}

@@ -1,0 +1,88 @@
+package io.argosy.broker.protocol.admin;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.topic.Topics;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.access.Right;
+import io.argosy.wire.access.Right.Action;
+import io.argosy.wire.access.Right.Resource;
+import io.argosy.wire.name.ResourceNames;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+
+/**
+ * What an operator sees of a message: with the right to describe its topic, where it is and what became of it; its
+ * body, keys and properties with the right to subscribe.
+ *
+ * <p>A deleted topic that can still be restored keeps the permissions of its name. The log can also hold messages of a
+ * topic that was deleted permanently. Such a topic has no name, so only superusers see its messages.
+ */
+record ContentRights(Operator operator, Topics topics) {
+
+    /** Returns whether the operator may know that the topic has a message. */
+    boolean sees(int topicId) {
+        return may(Action.DESCRIBE, topicId);
+    }
+
+    /** Returns whether the operator may read the content of the topic's messages. */
+    boolean reads(int topicId) {
+        return may(Action.SUBSCRIBE, topicId);
+    }
+
+    /** Returns the permission that an operator who {@link #sees} the topic lacks to read its messages. */
+    Optional<Right> toRead(int topicId) {
+        return operator.lacks(Action.SUBSCRIBE, Resource.TOPIC, storedName(topicId));
+    }
+
+    /** Returns the name of the topic for the audit log, even if it is deleted; empty if it is deleted permanently. */
+    String storedName(int topicId) {
+        return topics.stored(topicId).map(TopicView::name).orElse("");
+    }
+
+    /** What a consumer said of a failure may quote the message, and the dead letters of its group have it. */
+    boolean readsFailures(int topicId, String group) {
+        return reads(topicId)
+                && operator.may(Action.SUBSCRIBE, Resource.TOPIC, ResourceNames.DEAD_LETTER_PREFIX + group);
+    }
+
+    private boolean may(Action action, int topicId) {
+        String name = storedName(topicId);
+        return name.isEmpty() ? operator.isSuperuser() : operator.may(action, Resource.TOPIC, name);
+    }
+
+    /** The message, or what is left of it for an operator that may not read it. */
+    static ByteString shown(ByteBuffer message, boolean readable) {
+        if (readable) {
+            return ByteString.copyFrom(message.duplicate());
+        }
+        try {
+            return withoutContent(Message.parseFrom(message.duplicate())).toByteString();
+        } catch (InvalidProtocolBufferException e) {
+            return ByteString.EMPTY; // It cannot be read by others either, and they see why.
+        }
+    }
+
+    /** What is kept is named, so that a field of a later version is left out. */
+    private static Message withoutContent(Message message) {
+        SystemProperties from = message.getSystemProperties();
+        SystemProperties.Builder kept = SystemProperties.newBuilder()
+                .setMessageId(from.getMessageId())
+                .setMessageType(from.getMessageType())
+                .setBornTimestamp(from.getBornTimestamp())
+                .setBornHost(from.getBornHost());
+        if (from.hasDeliveryTimestamp()) {
+            kept.setDeliveryTimestamp(from.getDeliveryTimestamp());
+        }
+        // Dead letters of a message group go back in its order, and so lists of them name it.
+        if (from.hasMessageGroup()) {
+            kept.setMessageGroup(from.getMessageGroup());
+        }
+        return Message.newBuilder()
+                .setTopic(message.getTopic())
+                .setSystemProperties(kept)
+                .build();
+    }
+}

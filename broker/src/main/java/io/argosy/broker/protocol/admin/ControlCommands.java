@@ -1,0 +1,62 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.DrainRequest;
+import io.argosy.proto.v1.DrainResponse;
+import io.argosy.proto.v1.ReloadRequest;
+import io.argosy.proto.v1.ReloadResponse;
+import io.argosy.proto.v1.SetLogLevelRequest;
+import io.argosy.proto.v1.SetLogLevelResponse;
+import java.time.Duration;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What operators change in this process alone. Nothing of it is stored: a restart ends it. */
+final class ControlCommands {
+
+    private static final Logger log = LoggerFactory.getLogger(ControlCommands.class);
+
+    /** A replica that is drained and forgotten is fit to lead again after it. */
+    private static final Duration DRAIN = Duration.ofHours(1);
+
+    private final AdminParts.Controls controls;
+
+    /** Empty within a program that logs another way. */
+    private final Optional<LogLevels> levels;
+
+    ControlCommands(AdminParts.Controls controls) {
+        this.controls = controls;
+        this.levels = LoggerFactory.getILoggerFactory().getClass().getName().contains(".logback.")
+                ? Optional.of(new LogLevels(controls.timers()))
+                : Optional.empty();
+    }
+
+    void drain(DrainRequest request, OperatorCall<DrainResponse> call) {
+        Duration time = request.getUndo() ? Duration.ZERO : DRAIN;
+        log.info(
+                "an operator requested that {} forSeconds={}",
+                request.getUndo() ? "this replica may lead again" : "another replica should lead",
+                time.toSeconds());
+        controls.drain().accept(time);
+        call.end(AdminAnswers.OK);
+    }
+
+    void setLogLevel(SetLogLevelRequest request, OperatorCall<SetLogLevelResponse> call) {
+        if (levels.isEmpty()) {
+            call.refuse(
+                    AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+                    "cannot change the log level, because this broker is embedded in another program, which"
+                            + " controls logging");
+            return;
+        }
+        call.end(levels.get()
+                .set(request.getLevel(), request.getPart(), Duration.ofMillis(request.getForMillis()))
+                .map(why -> AdminAnswers.status(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, why))
+                .orElse(AdminAnswers.OK));
+    }
+
+    void reload(ReloadRequest request, OperatorCall<ReloadResponse> call) {
+        call.answer(controls.reload().apply(request));
+    }
+}

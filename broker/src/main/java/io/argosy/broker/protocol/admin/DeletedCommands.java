@@ -1,0 +1,275 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.state.command.ResolveDeletion;
+import io.argosy.broker.state.command.SpreadTopic.Reader;
+import io.argosy.broker.state.command.Undo;
+import io.argosy.broker.state.group.GroupViews.GroupView;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.DeleteTopicResponse;
+import io.argosy.proto.v1.DeletedInfo;
+import io.argosy.proto.v1.ListDeletedRequest;
+import io.argosy.proto.v1.ListDeletedResponse;
+import io.argosy.proto.v1.PurgeTopicRequest;
+import io.argosy.proto.v1.UndeleteRequest;
+import io.argosy.proto.v1.UndeleteResponse;
+import io.argosy.wire.name.ResourceNames;
+import java.time.InstantSource;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.stream.Stream;
+
+/**
+ * Deleted topics and consumer groups that can come back. Rights hang on names and entries on ids, so a change is
+ * refused unless the id has the name that the request says. All of it runs at the leader, which knows that best.
+ */
+final class DeletedCommands {
+
+    private static final String TOPIC = "topic";
+    private static final String GROUP = "group";
+    private static final int CONSUMERS_SHOWN = 10;
+
+    private final AdminParts parts;
+    private final InstantSource clock;
+
+    DeletedCommands(AdminParts parts, InstantSource clock) {
+        this.parts = parts;
+        this.clock = clock;
+    }
+
+    /** That it has when it is back. */
+    static String newName(UndeleteRequest request) {
+        return request.getNewName().isEmpty() ? request.getName() : request.getNewName();
+    }
+
+    void list(ListDeletedRequest request, OperatorCall<ListDeletedResponse> call) {
+        Operator operator = Operator.current();
+        int size = AdminAnswers.page(request.getLimit());
+        List<DeletedInfo> found = (request.getGroups() ? groups(request, operator) : topics(request, operator))
+                .limit(size + 1L)
+                .toList();
+        call.answer(ListDeletedResponse.newBuilder()
+                .setStatus(AdminAnswers.OK)
+                .addAllDeleted(found.subList(0, Math.min(size, found.size())))
+                .setMore(found.size() > size)
+                .build());
+    }
+
+    private static boolean isAsked(ListDeletedRequest request, int id, String name) {
+        return id > request.getAfterId()
+                && (request.getName().isEmpty() || request.getName().equals(name));
+    }
+
+    private Stream<DeletedInfo> topics(ListDeletedRequest request, Operator operator) {
+        return parts.state()
+                .topics()
+                .deleted()
+                .filter(topic -> isAsked(request, topic.topicId(), topic.name()) && operator.seesTopic(topic.name()))
+                .sorted(Comparator.comparingInt(TopicView::topicId))
+                .map(topic -> DeletedInfo.newBuilder()
+                        .setName(topic.name())
+                        .setId(topic.topicId())
+                        .setUntilMillis(topic.deletedUntilMillis())
+                        .setMessages(Figures.of(parts).ofTopic(topic).getMessages())
+                        .addAllProgress(parts.state().progress().readers(topic.topicId()).stream()
+                                .map(Reader::group)
+                                .filter(operator::seesGroup)
+                                .toList())
+                        .build());
+    }
+
+    private Stream<DeletedInfo> groups(ListDeletedRequest request, Operator operator) {
+        return parts.state().progress().deleted().stream()
+                .filter(group -> isAsked(request, group.groupId(), group.name()) && operator.seesGroup(group.name()))
+                .map(group -> DeletedInfo.newBuilder()
+                        .setName(group.name())
+                        .setId(group.groupId())
+                        .setUntilMillis(group.untilMillis())
+                        .addAllProgress(group.topicIds().stream()
+                                .flatMap(id -> parts.state().topics().topic(id).stream())
+                                .map(TopicView::name)
+                                .filter(operator::seesTopic)
+                                .toList())
+                        .build());
+    }
+
+    private Optional<TopicView> deletedTopic(int id, String name) {
+        return parts.state()
+                .topics()
+                .stored(id)
+                .filter(topic -> topic.isDeleted() && topic.name().equals(name));
+    }
+
+    void undeleteTopic(UndeleteRequest request, OperatorCall<UndeleteResponse> call) {
+        String name = newName(request);
+        Optional<String> problem = ResourceNames.topicProblem(name);
+        if (problem.isPresent()) {
+            call.refuse(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, problem.get());
+            return;
+        }
+        Optional<TopicView> deleted = deletedTopic(request.getId(), request.getName());
+        if (deleted.isEmpty()) {
+            AdminStatus status = unlessBack(
+                    TOPIC, request, parts.state().topics().topic(name).map(TopicView::topicId));
+            call.answer(
+                    status.equals(AdminAnswers.OK)
+                            ? withTransactions(request.getId())
+                                    .setStatus(status)
+                                    .build()
+                            : UndeleteResponse.newBuilder().setStatus(status).build());
+            return;
+        }
+        SortedMap<String, SortedSet<String>> pulling = withOtherOffsets(deleted.get(), request);
+        if (!pulling.isEmpty()) {
+            call.refuse(
+                    AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+                    "pull consumers or remoting consumers of topic " + name + " are connected: " + shown(pulling)
+                            + ". They would apply their current offsets to the restored topic and skip messages. Stop"
+                            + " these consumers first, and restart them after the restore. A killed consumer is"
+                            + " considered connected for 2 minutes. Alternatively, restore the deleted topic under"
+                            + " another name with --as");
+        } else if (request.getDryRun()) {
+            call.end(AdminAnswers.OK);
+        } else {
+            UndeleteResponse.Builder answer = withTransactions(request.getId());
+            long now = clock.millis();
+            call.change(
+                    ResolveDeletion.ofTopic(
+                            now,
+                            request.getId(),
+                            step(request),
+                            call.deletedUntil(false, now),
+                            call.changeTime(request.getChangedMillis(), now),
+                            name),
+                    Undo.Result.class,
+                    result -> answer.setStatus(status(result, TOPIC, request)).build());
+        }
+    }
+
+    private UndeleteResponse.Builder withTransactions(int topicId) {
+        WaitingCounts.OfTopic waiting =
+                new WaitingCounts(parts.state().waiting(), TimerCommands.LOOKS_MAX).ofTopic(topicId);
+        return UndeleteResponse.newBuilder()
+                .setOpenTransactions(waiting.transactions())
+                .setMoreWaiting(waiting.more());
+    }
+
+    /**
+     * Consumers, by group, that may hold offsets of another topic that has had the name since. They read and commit by
+     * name: at 50 in the old topic and at 212 in the other one, they would never get 50 to 211.
+     */
+    private SortedMap<String, SortedSet<String>> withOtherOffsets(TopicView old, UndeleteRequest request) {
+        String name = newName(request);
+        Optional<TopicView> now = parts.state().topics().topic(name);
+        List<TopicView> others = Stream.concat(
+                        now.stream(),
+                        parts.state()
+                                .topics()
+                                .deleted()
+                                .filter(other -> other.name().equals(name)
+                                        && (!name.equals(old.name())
+                                                || other.deletedUntilMillis() > old.deletedUntilMillis())))
+                .toList();
+        if (others.isEmpty() || (now.isPresent() && !request.getReplace())) {
+            return Collections.emptySortedMap();
+        }
+        return parts.leading()
+                .clients()
+                .pulling(
+                        name,
+                        group -> Stream.concat(others.stream(), Stream.of(old))
+                                .anyMatch(topic -> parts.state().progress().hasBegun(group, topic.topicId())));
+    }
+
+    private static String shown(SortedMap<String, SortedSet<String>> consumers) {
+        Operator operator = Operator.current();
+        List<String> named = consumers.entrySet().stream()
+                .filter(group -> operator.seesGroup(group.getKey()))
+                .flatMap(group -> group.getValue().stream().map(id -> id + " of consumer group " + group.getKey()))
+                .limit(CONSUMERS_SHOWN)
+                .toList();
+        int others = consumers.values().stream().mapToInt(Collection::size).sum() - named.size();
+        return named.isEmpty()
+                ? others + " in consumer groups that this user may not describe"
+                : String.join(", ", named) + (others > 0 ? " and " + others + " more" : "");
+    }
+
+    void undeleteGroup(UndeleteRequest request, OperatorCall<UndeleteResponse> call) {
+        String name = newName(request);
+        Optional<String> problem = ResourceNames.groupProblem(name);
+        if (problem.isPresent()) {
+            call.refuse(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, problem.get());
+        } else if (parts.state().progress().deleted().stream()
+                .noneMatch(group ->
+                        group.groupId() == request.getId() && group.name().equals(request.getName()))) {
+            call.end(unlessBack(
+                    GROUP, request, parts.state().progress().group(name).map(GroupView::groupId)));
+        } else if (!ConsumerGroupCommands.refusesForConsumers(parts, name, call)) {
+            if (request.getDryRun()) {
+                call.end(AdminAnswers.OK);
+                return;
+            }
+            parts.leading()
+                    .consuming()
+                    .undeleteGroup(
+                            request.getId(),
+                            name,
+                            step(request),
+                            outcome -> call.end(
+                                    outcome instanceof Outcome.Done<?> done
+                                            ? status((Undo.Result) done.result(), GROUP, request)
+                                            : AdminAnswers.ofGroupChange(outcome, "argosy group list")));
+        }
+    }
+
+    void purgeTopic(PurgeTopicRequest request, OperatorCall<DeleteTopicResponse> call) {
+        Optional<TopicView> topic = deletedTopic(request.getId(), request.getName());
+        if (topic.isEmpty()) {
+            call.end(missing(TOPIC, request.getName()));
+            return;
+        }
+        call.change(
+                ResolveDeletion.purgeTopic(
+                        clock.millis(), request.getId(), topic.get().deletedUntilMillis()),
+                Undo.Result.class,
+                result -> DeleteTopicResponse.newBuilder()
+                        .setStatus(result == Undo.Result.DONE ? AdminAnswers.OK : missing(TOPIC, request.getName()))
+                        .build());
+    }
+
+    private static Undo.Step step(UndeleteRequest request) {
+        return request.getReplace() ? Undo.Step.REPLACE : Undo.Step.BACK;
+    }
+
+    /** @param idOfName that it was to get: a request whose answer was lost finds its own work there */
+    private static AdminStatus unlessBack(String kind, UndeleteRequest request, Optional<Integer> idOfName) {
+        return idOfName.equals(Optional.of(request.getId())) ? AdminAnswers.OK : missing(kind, request.getName());
+    }
+
+    private static AdminStatus status(Undo.Result result, String kind, UndeleteRequest request) {
+        return switch (result) {
+            case DONE -> AdminAnswers.OK;
+            case MISSING -> missing(kind, request.getName());
+            case NAME_TAKEN ->
+                AdminAnswers.status(
+                        AdminCode.ADMIN_CODE_ALREADY_EXISTS,
+                        "the name is taken by another " + kind + " " + newName(request)
+                                + ". Use --replace to delete the one that has the name now (restorable for 24 hours), or use"
+                                + " --as NAME to restore under another name");
+        };
+    }
+
+    private static AdminStatus missing(String kind, String name) {
+        return AdminAnswers.status(
+                AdminCode.ADMIN_CODE_NOT_FOUND,
+                "there is no such deleted " + kind + " " + name + "; run 'argosy " + kind
+                        + " list --deleted' to see what can be restored");
+    }
+}

@@ -1,0 +1,131 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.upgrade.LevelRise.Outcome;
+import io.argosy.broker.leader.upgrade.Upgrade;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.proto.v1.AddLearner;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.DescribeReplicaRequest;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.HoldFeaturesRequest;
+import io.argosy.proto.v1.HoldFeaturesResponse;
+import io.argosy.proto.v1.RaiseFeaturesRequest;
+import io.argosy.proto.v1.RaiseFeaturesResponse;
+import io.argosy.raft.Forbidden;
+import io.argosy.raft.Forbidden.Reason;
+import io.argosy.raft.OperatorResult;
+import io.argosy.raft.ReplicaId;
+import io.argosy.server.config.HostPort;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The feature level, as operators see and change it, and the check that a new replica's program knows the group's
+ * level.
+ */
+record FeatureCalls(Upgrade upgrade, LeaderAdmin others) {
+
+    private static final Logger log = LoggerFactory.getLogger(FeatureCalls.class);
+
+    void describe(DescribeReplicaResponse.Builder response) {
+        response.setFeatureLevel(upgrade.hold().level())
+                .setFeatureLevelInForce(upgrade.level().inForce())
+                .setFeatureLevelOfProgram(Feature.LEVEL_KNOWN)
+                .setFeatureRiseMillis(
+                        upgrade.rise().risesIn().map(Duration::toMillis).orElse(0L));
+    }
+
+    /** What another member says it knows; a program that knows of no levels says nothing. */
+    CompletableFuture<Integer> ask(ReplicaId member) {
+        return others.ask(member, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance())
+                .thenApply(FeatureCalls::level);
+    }
+
+    private static int level(DescribeReplicaResponse answer) {
+        return Math.max(Feature.LEVEL_FIRST, answer.getFeatureLevel());
+    }
+
+    /**
+     * Adds the replica if it can read what the group stores. The leader asks it, at its port for tools. One that does
+     * not answer there is taken as it always was: if it is too old, it stops by itself and says so.
+     */
+    CompletableFuture<OperatorResult> admit(
+            AddLearner newcomer, boolean leading, Supplier<CompletableFuture<OperatorResult>> add) {
+        if (!leading) {
+            return add.get();
+        }
+        return others.askAt(
+                        HostPort.parse(newcomer.getAdminAddress()),
+                        AdminGrpc.getDescribeReplicaMethod(),
+                        DescribeReplicaRequest.getDefaultInstance())
+                .handle((answer, failure) -> {
+                    if (failure != null) {
+                        log.warn(
+                                "the new replica does not respond on its admin port, so its feature level cannot be"
+                                        + " checked replica={} address={} cause={}",
+                                newcomer.getReplicaId(),
+                                newcomer.getAdminAddress(),
+                                failure.toString());
+                    }
+                    return failure == null ? level(answer) : Feature.LEVEL_KNOWN;
+                })
+                .thenCompose(known -> upgrade.rise().admit(known, add).orElseGet(() -> tooOld(newcomer, known)));
+    }
+
+    private CompletableFuture<OperatorResult> tooOld(AddLearner newcomer, int known) {
+        return CompletableFuture.completedFuture(new OperatorResult.Refused(new Forbidden(
+                Reason.OLDER_PROGRAM,
+                "replica " + newcomer.getReplicaId() + " supports feature level " + known
+                        + ", but the broker group is at level "
+                        + upgrade.level().inForce()
+                        + ". Upgrade the replica to the same version as the other replicas, then add it again")));
+    }
+
+    void hold(HoldFeaturesRequest request, OperatorCall<HoldFeaturesResponse> call) {
+        AdminStatus status = hold(request.getLevel());
+        call.end(status);
+    }
+
+    private AdminStatus hold(int level) {
+        int inForce = upgrade.level().inForce();
+        if (level < Feature.LEVEL_FIRST) {
+            return AdminAnswers.status(
+                    AdminCode.ADMIN_CODE_INVALID_ARGUMENT, "the lowest feature level is " + Feature.LEVEL_FIRST);
+        }
+        if (level < inForce) {
+            return AdminAnswers.status(
+                    AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+                    "the broker group is already at feature level " + inForce + ", and the level cannot be lowered");
+        }
+        try {
+            upgrade.hold().hold(level);
+        } catch (IOException e) {
+            log.error("the feature level cannot be held", e);
+            return AdminAnswers.status(AdminCode.ADMIN_CODE_INTERNAL, "cannot save the feature level hold: " + e);
+        }
+        log.info("this replica now advertises feature level {}", upgrade.hold().level());
+        return AdminAnswers.OK;
+    }
+
+    void raise(RaiseFeaturesRequest request, OperatorCall<RaiseFeaturesResponse> call) {
+        var unused = upgrade.rise().raiseNow().thenAccept(outcome -> {
+            if (outcome instanceof Outcome.NotLeader notLeader) {
+                call.askLeader(notLeader.leader());
+                return;
+            }
+            AdminStatus status = outcome instanceof Outcome.Refused refused
+                    ? AdminAnswers.status(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, refused.why())
+                    : AdminAnswers.OK;
+            call.answer(RaiseFeaturesResponse.newBuilder()
+                    .setStatus(status)
+                    .setLevel(upgrade.level().inForce())
+                    .build());
+        });
+    }
+}

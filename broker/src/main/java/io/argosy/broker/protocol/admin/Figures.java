@@ -1,0 +1,130 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.consume.Consuming;
+import io.argosy.broker.leader.leases.Outage;
+import io.argosy.broker.leader.remoting.RemotingGroups;
+import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.leader.session.GroupReading;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.group.GroupViews.GroupView;
+import io.argosy.broker.state.group.GroupViews.QueueView;
+import io.argosy.broker.state.group.TopicProgress;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.GroupFigures;
+import io.argosy.proto.v1.GroupTopicFigures;
+import io.argosy.proto.v1.RefusedFilter;
+import io.argosy.proto.v1.TopicFigures;
+import io.argosy.wire.name.ResourceNames;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** How much topics hold, and how far consumer groups are, as applied here. */
+record Figures(ReplicatedState state, ClientRegistry registry, Consuming consuming, RemotingGroups remoting) {
+
+    static Figures of(AdminParts parts) {
+        return new Figures(
+                parts.state(),
+                parts.leading().clients(),
+                parts.leading().consuming(),
+                parts.leading().remotingGroups());
+    }
+
+    TopicFigures ofTopic(TopicView topic) {
+        long messages = 0;
+        long written = 0;
+        for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
+            // First, because it may rise up to the end.
+            long first = state.queues().minOffset(topic.topicId(), queueId);
+            long end = state.queues().maxOffset(topic.topicId(), queueId);
+            messages += Math.max(0, end - first); // The topic may be deleted meanwhile.
+            written += end;
+        }
+        return TopicFigures.newBuilder()
+                .setName(topic.name())
+                .setMessages(messages)
+                .setWritten(written)
+                .build();
+    }
+
+    /** In the order of the names. */
+    List<GroupFigures> ofGroups(List<String> names, Map<String, GroupReading> readings) {
+        Map<String, Integer> clients = registry.countByGroup();
+        return names.stream()
+                .map(name -> ofGroup(name, clients.getOrDefault(name, 0), Optional.ofNullable(readings.get(name))))
+                .toList();
+    }
+
+    private GroupFigures ofGroup(String name, int clients, Optional<GroupReading> reading) {
+        GroupFigures.Builder figures =
+                GroupFigures.newBuilder().setName(name).setClients(clients).setDeadLetters(deadLetters(name));
+        List<QueueView> queues =
+                state.progress().group(name).map(GroupView::queues).orElse(List.of());
+        long lag = 0;
+        long inFlight = 0;
+        long done = 0;
+        long deletedUnread = 0;
+        OptionalLong oldestMillis = OptionalLong.empty();
+        for (TopicProgress progress : TopicProgress.of(queues, state.queues()::millisAt)) {
+            lag += progress.lag();
+            inFlight += progress.inFlight();
+            done += progress.done();
+            deletedUnread += progress.deletedUnread();
+            oldestMillis = TopicProgress.earlier(oldestMillis, progress.oldestMillis());
+            state.topics()
+                    .topic(progress.topicId())
+                    .ifPresent(topic ->
+                            figures.addTopics(topic.name()).addByTopic(inTopic(name, topic, progress, reading)));
+        }
+        if (reading.filter(GroupReading::hasRefusedFilter).isPresent()) {
+            figures.addAllRefusedFilters(refusedFilters(name));
+        }
+        return figures.setLag(lag)
+                .addAllConflicts(remoting.conflicts(name))
+                .setInFlight(inFlight)
+                .setDone(done)
+                .setDeletedUnread(deletedUnread)
+                .setOldestUnreadMillis(oldestMillis.orElse(0))
+                .build();
+    }
+
+    private GroupTopicFigures inTopic(
+            String group, TopicView topic, TopicProgress progress, Optional<GroupReading> reading) {
+        Optional<Outage.Waiting> waiting =
+                consuming.waiting(group, topic.topicId()).filter(any -> progress.lag() > 0);
+        return GroupTopicFigures.newBuilder()
+                .setTopic(topic.name())
+                .setLag(progress.lag())
+                .setOldestUnreadMillis(progress.oldestMillis().orElse(0))
+                .setInFlight(progress.inFlight())
+                .setSubscribed(
+                        reading.filter(read -> read.mayRead(topic.name())).isPresent())
+                .setAllFailSinceMillis(waiting.map(Outage.Waiting::sinceMillis).orElse(0L))
+                .setAllFailRefused(waiting.filter(Outage.Waiting::refused).isPresent())
+                .setDone(progress.done())
+                .setDeletedUnread(progress.deletedUnread())
+                .setFailing(state.progress().countFailing(group, topic.topicId()))
+                .setAbsentFilters(progress.lag() > progress.inFlight() ? consuming.countAbsentFilters(group, topic) : 0)
+                .build();
+    }
+
+    List<RefusedFilter> refusedFilters(String group) {
+        return registry.refusedFilters(group).stream()
+                .map(filter -> RefusedFilter.newBuilder()
+                        .setClientId(filter.clientId())
+                        .setTopic(filter.topic())
+                        .setExpression(filter.expression())
+                        .setSql(filter.sql())
+                        .setReason(filter.reason())
+                        .build())
+                .toList();
+    }
+
+    private long deadLetters(String group) {
+        return state.topics()
+                .topic(ResourceNames.DEAD_LETTER_PREFIX + group)
+                .map(letters -> ofTopic(letters).getMessages())
+                .orElse(0L);
+    }
+}

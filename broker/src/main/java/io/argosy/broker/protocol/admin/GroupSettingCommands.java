@@ -1,0 +1,212 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.ConfigureGroup;
+import io.argosy.broker.state.command.GroupSettings;
+import io.argosy.broker.state.command.GroupSettings.Pause;
+import io.argosy.broker.state.command.GroupSettings.Start;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.ConfigureGroupResponse;
+import io.argosy.proto.v1.GroupSettingsInfo;
+import io.argosy.proto.v1.IfAllFail;
+import io.argosy.wire.name.ResourceNames;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+
+/** How consumer groups are served. */
+record GroupSettingCommands(AdminParts parts, InstantSource clock) {
+
+    private static final int ATTEMPTS_MAX = 1000;
+    private static final int DELAYS_MAX = 64;
+    /** As long as full topics keep messages for an unused group, unless that was configured; not longer. */
+    private static final Duration KEEP_FILTERS_MAX = Duration.ofDays(7);
+
+    private static final int REASON_CHARS_MAX = 1000;
+
+    /** The longest time that a message may be invisible. */
+    private static final long DELAY_MILLIS_MAX = Duration.ofHours(12).toMillis();
+
+    void configure(ConfigureGroupRequest request, OperatorCall<ConfigureGroupResponse> call) {
+        if (call.lacks(Feature.ATTEMPTS)) {
+            return;
+        }
+        if (request.hasKeepFiltersMillis() && call.lacks(Feature.KEPT_FILTERS)) {
+            return;
+        }
+        if (request.getIfAllFail() != IfAllFail.IF_ALL_FAIL_UNSPECIFIED && call.lacks(Feature.GROUPS_WAIT)) {
+            return;
+        }
+        if (request.getAckTimeoutMillis() != 0 && call.lacks(Feature.ACK_TIMEOUT)) {
+            return;
+        }
+        String name = request.getName();
+        Optional<String> problem = ResourceNames.groupProblem(name).or(() -> problem(request));
+        if (problem.isPresent()) {
+            call.refuse(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, problem.get());
+            return;
+        }
+        boolean exists = parts.state().progress().groups().contains(name);
+        if (request.getCreate() && exists && !parts.state().progress().isOnlyCopied(name)) {
+            call.refuse(
+                    AdminCode.ADMIN_CODE_ALREADY_EXISTS,
+                    "consumer group " + name + " already exists; use 'argosy group alter' to change its settings");
+            return;
+        }
+        if (!request.getCreate() && !exists) {
+            call.refuse(
+                    AdminCode.ADMIN_CODE_NOT_FOUND,
+                    "there is no consumer group " + name + "; create it with 'argosy group create'");
+            return;
+        }
+        GroupSettings settings = settings(request);
+        Optional<String> ignored = startProblem(name, settings);
+        if (ignored.isPresent()) {
+            call.refuse(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, ignored.get());
+            return;
+        }
+        // A group that is only created must not win over the settings that it has in another broker group.
+        long changedMillis =
+                settings.equals(GroupSettings.NONE) ? 0 : call.changeTime(request.getChangedMillis(), clock.millis());
+        call.change(
+                new ConfigureGroup(clock.millis(), name, settings.changedAt(changedMillis)),
+                Object.class,
+                applied -> ConfigureGroupResponse.newBuilder()
+                        .setStatus(AdminAnswers.OK)
+                        .setSettings(info(parts.state(), name))
+                        .build());
+    }
+
+    /** Only the leader knows the consumers. A follower forwards the request to it. */
+    private Optional<String> startProblem(String name, GroupSettings wanted) {
+        boolean changesStart = wanted.start().isPresent()
+                && !wanted.start()
+                        .equals(parts.state().progress().settings(name).start());
+        return changesStart && parts.leading().leadership().view().self()
+                ? parts.leading().offsetConsumers().startProblem(name)
+                : Optional.empty();
+    }
+
+    private static Optional<String> problem(ConfigureGroupRequest request) {
+        List<Long> delays = request.getDelays().getMillisList();
+        if (request.getAttempts() < 0 || request.getAttempts() > ATTEMPTS_MAX) {
+            return Optional.of("the maximum number of delivery attempts must be from 1 to " + ATTEMPTS_MAX);
+        }
+        if (delays.size() > DELAYS_MAX || delays.stream().anyMatch(delay -> delay < 0 || delay > DELAY_MILLIS_MAX)) {
+            return Optional.of(
+                    "at most " + DELAYS_MAX + " retry delays are allowed, and each delay must be at most 12h");
+        }
+        if (request.getKeepFiltersMillis() > KEEP_FILTERS_MAX.toMillis()) {
+            return Optional.of(
+                    "the time for which filters are kept must be at most " + KEEP_FILTERS_MAX.toDays() + " days");
+        }
+        if (request.getIfAllFail() == IfAllFail.UNRECOGNIZED) {
+            return Optional.of("invalid action for when all messages fail: use 'wait' or 'go-on'");
+        }
+        long ackTimeoutMillis = request.getAckTimeoutMillis();
+        if (ackTimeoutMillis != 0
+                && (ackTimeoutMillis < GroupSettings.ACK_TIMEOUT_MIN.toMillis()
+                        || ackTimeoutMillis > GroupSettings.ACK_TIMEOUT_MAX.toMillis())) {
+            return Optional.of(
+                    "the acknowledgement timeout must be between " + GroupSettings.ACK_TIMEOUT_MIN.toSeconds()
+                            + " seconds and " + GroupSettings.ACK_TIMEOUT_MAX.toHours() + " hours");
+        }
+        return request.getPauseReason().length() > REASON_CHARS_MAX
+                ? Optional.of("the reason must be at most " + REASON_CHARS_MAX + " characters long")
+                : Optional.empty();
+    }
+
+    private GroupSettings settings(ConfigureGroupRequest request) {
+        return new GroupSettings(
+                        request.hasAttempts() ? Optional.of(request.getAttempts()) : Optional.empty(),
+                        request.hasDelays()
+                                ? Optional.of(request.getDelays().getMillisList().stream()
+                                        .map(Duration::ofMillis)
+                                        .toList())
+                                : Optional.empty(),
+                        request.hasStartsAtEnd()
+                                ? Optional.of(request.getStartsAtEnd() ? Start.LATEST : Start.EARLIEST)
+                                : Optional.empty(),
+                        pausedUntil(request).map(until -> new Pause(until, request.getPauseReason())),
+                        request.hasKeepFiltersMillis()
+                                ? Optional.of(Duration.ofMillis(request.getKeepFiltersMillis()))
+                                : Optional.empty())
+                .ifAllFail(ifAllFail(request))
+                .ackTimeout(ackTimeout(request));
+    }
+
+    /** Below its feature level, a request to restore the default changes nothing and must not reach the log. */
+    private Optional<Duration> ackTimeout(ConfigureGroupRequest request) {
+        return request.hasAckTimeoutMillis() && parts.state().features().isOn(Feature.ACK_TIMEOUT)
+                ? Optional.of(Duration.ofMillis(request.getAckTimeoutMillis()))
+                : Optional.empty();
+    }
+
+    /** Below its feature level every group has the default, and the log cannot say so. */
+    private Optional<GroupSettings.IfAllFail> ifAllFail(ConfigureGroupRequest request) {
+        if (!request.hasIfAllFail() || !parts.state().features().isOn(Feature.GROUPS_WAIT)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                switch (request.getIfAllFail()) {
+                    case IF_ALL_FAIL_WAIT -> GroupSettings.IfAllFail.WAIT;
+                    case IF_ALL_FAIL_GO_ON -> GroupSettings.IfAllFail.GO_ON;
+                    case IF_ALL_FAIL_UNSPECIFIED, UNRECOGNIZED -> GroupSettings.IfAllFail.DEFAULT;
+                });
+    }
+
+    private static IfAllFail said(boolean waits) {
+        return waits ? IfAllFail.IF_ALL_FAIL_WAIT : IfAllFail.IF_ALL_FAIL_GO_ON;
+    }
+
+    private Optional<Long> pausedUntil(ConfigureGroupRequest request) {
+        long longest = Duration.ofDays(3660).toMillis();
+        if (request.hasPauseMillis()) {
+            long millis = Math.min(request.getPauseMillis(), longest);
+            return Optional.of(millis == 0 ? 0 : clock.millis() + millis);
+        }
+        return request.hasPausedUntilMillis()
+                ? Optional.of(Math.min(request.getPausedUntilMillis(), clock.millis() + longest))
+                : Optional.empty();
+    }
+
+    /** What makes a group's settings these, whatever they were. */
+    private static ConfigureGroupRequest request(GroupSettings own) {
+        ConfigureGroupRequest.Builder request = ConfigureGroupRequest.newBuilder()
+                .setAttempts(own.attempts().orElse(0))
+                .setDelays(ConfigureGroupRequest.Delays.newBuilder()
+                        .addAllMillis(own.delays().orElse(List.of()).stream()
+                                .map(Duration::toMillis)
+                                .toList()))
+                .setPausedUntilMillis(own.pause().map(Pause::untilMillis).orElse(0L))
+                .setPauseReason(own.pause().map(Pause::reason).orElse(""))
+                .setKeepFiltersMillis(own.keepFilters().orElse(Duration.ZERO).toMillis())
+                .setIfAllFail(
+                        own.ifAllFail().isPresent() ? said(own.waitsIfAllFail()) : IfAllFail.IF_ALL_FAIL_UNSPECIFIED)
+                .setAckTimeoutMillis(own.ackTimeout().orElse(Duration.ZERO).toMillis())
+                .setChangedMillis(own.changedMillis());
+        own.start().ifPresent(start -> request.setStartsAtEnd(start == Start.LATEST));
+        return request.build();
+    }
+
+    /** As in force. */
+    static GroupSettingsInfo info(ReplicatedState state, String name) {
+        GroupSettings own = state.progress().settings(name);
+        GroupSettingsInfo.Builder info = GroupSettingsInfo.newBuilder()
+                .setAttempts(own.attemptsInForce())
+                .setAckTimeoutMillis(state.progress().ackTimeout(name, false).toMillis())
+                .setFifoAckTimeoutMillis(state.progress().ackTimeout(name, true).toMillis())
+                .setIfAllFail(said(own.waitsIfAllFail() && state.features().isOn(Feature.GROUPS_WAIT)))
+                .setStartsAtEnd(own.start().filter(Start.LATEST::equals).isPresent());
+        info.setKeepFiltersMillis(
+                own.keepFilters().orElse(GroupSettings.KEEP_FILTERS_DEFAULT).toMillis());
+        own.delaysInForce().forEach(delay -> info.addDelaysMillis(delay.toMillis()));
+        own.pause()
+                .ifPresent(
+                        pause -> info.setPausedUntilMillis(pause.untilMillis()).setPauseReason(pause.reason()));
+        return info.setOwn(request(own)).build();
+    }
+}

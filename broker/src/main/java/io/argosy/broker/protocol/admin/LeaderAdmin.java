@@ -1,0 +1,105 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.raft.ReplicaId;
+import io.argosy.server.config.HostPort;
+import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.OneAnswer;
+import io.grpc.CallOptions;
+import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** The admin listeners of the other replicas, for changes that only the leader can make. */
+final class LeaderAdmin implements AutoCloseable {
+
+    /** Marks a call that was passed on once; it is never passed on again. */
+    static final Metadata.Key<String> FORWARDED = Metadata.Key.of("argosy-forwarded", Metadata.ASCII_STRING_MARSHALLER);
+
+    private static final int ANSWER_BYTES_MAX = 16 << 20;
+    static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private final Function<ReplicaId, Optional<HostPort>> addresses;
+    private final PeerProver prover;
+    private final Map<ReplicaId, ManagedChannel> channels = new ConcurrentHashMap<>();
+    private final Metadata mark = new Metadata();
+
+    LeaderAdmin(Function<ReplicaId, Optional<HostPort>> addresses, PeerProver prover) {
+        this.addresses = addresses;
+        this.prover = prover;
+        mark.put(FORWARDED, "true");
+    }
+
+    /** @return fails with a StatusRuntimeException if the replica cannot be asked */
+    <Q, A> CompletableFuture<A> ask(ReplicaId replica, MethodDescriptor<Q, A> method, Q request) {
+        return ask(replica, method, request, mark, TIMEOUT);
+    }
+
+    /** Asks on behalf of the operator; as {@link #ask}. */
+    <Q, A> CompletableFuture<A> passOn(
+            ReplicaId leader, Operator operator, MethodDescriptor<Q, A> method, Q request, Duration timeout) {
+        Metadata headers = Callers.passedOnBy(operator);
+        headers.merge(mark);
+        return ask(leader, method, request, headers, timeout);
+    }
+
+    private <Q, A> CompletableFuture<A> ask(
+            ReplicaId replica, MethodDescriptor<Q, A> method, Q request, Metadata headers, Duration timeout) {
+        ManagedChannel channel;
+        try {
+            channel = channels.computeIfAbsent(replica, this::connect);
+        } catch (StatusRuntimeException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+        return ask(channel, method, request, headers, timeout);
+    }
+
+    /** Asks a replica that is not a member yet. */
+    <Q, A> CompletableFuture<A> askAt(HostPort address, MethodDescriptor<Q, A> method, Q request) {
+        ManagedChannel channel = connect(address);
+        return ask(channel, method, request, mark, TIMEOUT).whenComplete((answer, failure) -> channel.shutdownNow());
+    }
+
+    private <Q, A> CompletableFuture<A> ask(
+            ManagedChannel channel, MethodDescriptor<Q, A> method, Q request, Metadata headers, Duration timeout) {
+        return prover.call(channel, () -> {
+            OneAnswer<A> answer = new OneAnswer<>();
+            CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            ClientCalls.asyncUnaryCall(
+                    ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers))
+                            .newCall(method, options),
+                    request,
+                    answer);
+            return answer.future();
+        });
+    }
+
+    private ManagedChannel connect(ReplicaId replica) {
+        return connect(addresses
+                .apply(replica)
+                .orElseThrow(() -> Status.UNAVAILABLE
+                        .withDescription("there is no known admin address for replica " + replica)
+                        .asRuntimeException()));
+    }
+
+    private ManagedChannel connect(HostPort address) {
+        return prover.connect(InetSocketAddress.createUnresolved(address.host(), address.port()), ANSWER_BYTES_MAX);
+    }
+
+    @Override
+    public void close() {
+        channels.values().forEach(ManagedChannel::shutdownNow);
+    }
+}

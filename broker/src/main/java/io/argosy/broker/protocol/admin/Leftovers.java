@@ -1,0 +1,164 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.session.GroupReading;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.group.GroupViews.GroupView;
+import io.argosy.broker.state.group.GroupViews.QueueView;
+import io.argosy.broker.state.pending.WaitingMessage;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.DescribeLeftResponse;
+import io.argosy.proto.v1.HeldTopic;
+import io.argosy.proto.v1.Left;
+import io.argosy.wire.name.ResourceNames;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/** One look at what would be lost if the broker group left the cluster, as applied here. */
+final class Leftovers {
+    private final ReplicatedState state;
+    private final Map<String, GroupReading> readings;
+    private final DescribeLeftResponse.Builder found = DescribeLeftResponse.newBuilder();
+
+    private Leftovers(ReplicatedState state, Map<String, GroupReading> readings) {
+        this.state = state;
+        this.readings = readings;
+    }
+
+    /**
+     * @param readings of the consumer groups that have living consumers
+     * @param looksMax at messages that wait
+     */
+    static DescribeLeftResponse.Builder of(
+            ReplicatedState state, Map<String, GroupReading> readings, String brokerGroup, int looksMax) {
+        Leftovers look = new Leftovers(state, readings);
+        look.topics();
+        look.deletedTopics();
+        look.waiting(looksMax);
+        state.settings()
+                .current()
+                .filter(settings -> settings.version().home().equals(brokerGroup))
+                .ifPresent(home -> look.found.addLeft(left(Left.Kind.HOME)));
+        return look.found;
+    }
+
+    private static Left.Builder left(Left.Kind kind) {
+        return Left.newBuilder().setKind(kind);
+    }
+
+    private void topics() {
+        // By topic and consumer group: the messages that it needs no more.
+        Map<Integer, SortedMap<String, Long>> done = new HashMap<>();
+        Map<Integer, long[]> stored = new HashMap<>();
+        List<TopicView> topics = state.topics().all();
+        topics.forEach(topic -> stored.put(topic.topicId(), stored(topic)));
+        for (String group : state.progress().groups()) {
+            List<QueueView> progress =
+                    state.progress().group(group).map(GroupView::queues).orElse(List.of());
+            if (!state.progress().settings(group).startsAtTheEnd()) {
+                GroupReading reading = readings.get(group);
+                if (reading != null) {
+                    topics.stream()
+                            .filter(topic -> reading.reads(topic.name()))
+                            .forEach(topic -> done.computeIfAbsent(topic.topicId(), first -> new TreeMap<>())
+                                    .put(group, 0L));
+                } else if (progress.isEmpty() && !group.startsWith(ResourceNames.REDRIVE_PREFIX)) {
+                    found.addUnstartedGroups(group);
+                }
+            }
+            for (QueueView queue : progress) {
+                long[] queues = stored.get(queue.topicId());
+                if (queues != null && queue.queueId() < queues.length) {
+                    done.computeIfAbsent(queue.topicId(), first -> new TreeMap<>())
+                            .merge(group, queues[queue.queueId()] - queue.lag(), Long::sum);
+                }
+            }
+        }
+        for (TopicView topic : topics) {
+            long messages = Arrays.stream(stored.getOrDefault(topic.topicId(), new long[0]))
+                    .sum();
+            topic(topic, messages, done.getOrDefault(topic.topicId(), new TreeMap<>()));
+        }
+    }
+
+    private void deletedTopics() {
+        state.topics()
+                .deleted()
+                .forEach(topic -> found.addDeletedTopics(HeldTopic.newBuilder()
+                        .setName(topic.name())
+                        .setMessages(Arrays.stream(stored(topic)).sum())));
+    }
+
+    /** Messages that can be read, by queue. */
+    private long[] stored(TopicView topic) {
+        return IntStream.range(0, topic.queueCount())
+                .mapToLong(queueId -> {
+                    long first = state.queues().minOffset(topic.topicId(), queueId);
+                    return Math.max(0, state.queues().maxOffset(topic.topicId(), queueId) - first);
+                })
+                .toArray();
+    }
+
+    /** @param done by consumer group; a queue that it has never read counts as unread */
+    private void topic(TopicView topic, long messages, SortedMap<String, Long> done) {
+        String name = topic.name();
+        if (ResourceNames.isDeadLetters(name)) {
+            String group = name.substring(ResourceNames.DEAD_LETTER_PREFIX.length());
+            long sentBack = done.getOrDefault(ResourceNames.REDRIVE_PREFIX + group, 0L);
+            done.remove(ResourceNames.REDRIVE_PREFIX + group);
+            add(left(Left.Kind.LETTERS).setTopic(name).setGroup(group), messages - sentBack);
+        } else if (done.isEmpty()) {
+            add(left(Left.Kind.UNREAD).setTopic(name), messages);
+        }
+        done.forEach((group, read) -> add(left(Left.Kind.UNREAD).setTopic(name).setGroup(group), messages - read));
+        if (topic.isFifo()) {
+            found.addLeft(left(Left.Kind.FIFO_TOPIC).setTopic(name));
+        }
+        if (!ResourceNames.isDeadLetters(name) && !ResourceNames.isRetries(name)) {
+            found.addTopics(
+                    HeldTopic.newBuilder().setName(name).setMessages(messages).addAllReaders(done.keySet()));
+        }
+    }
+
+    private void add(Left.Builder left, long count) {
+        if (count > 0) {
+            found.addLeft(left.setCount(count));
+        }
+    }
+
+    /** Those of deleted topics stay in the state until their time, and do not count. */
+    private void waiting(int looksMax) {
+        long all = state.waiting().totals().messages();
+        if (all == 0) {
+            return;
+        }
+        Left.Builder delayed = left(Left.Kind.DELAYED);
+        Left.Builder transactions = left(Left.Kind.TRANSACTIONS);
+        int[] looks = {0};
+        Predicate<WaitingMessage> count = message -> {
+            if (message.isPending() && state.topics().topic(message.topicId()).isPresent()) {
+                if (message.state() == WaitingMessage.State.HALF) {
+                    transactions.setCount(transactions.getCount() + 1);
+                } else {
+                    delayed.setCount(delayed.getCount() + 1)
+                            .setUntilMillis(Math.max(delayed.getUntilMillis(), message.dueMillis()));
+                }
+            }
+            return ++looks[0] < looksMax;
+        };
+        // In this order: a message that gets a row of its own meanwhile is not missed.
+        state.waiting().scanInLogBackwards(count);
+        if (looks[0] < looksMax) {
+            state.waiting().scanOwnRows(0, Long.MAX_VALUE, true, count);
+        }
+        boolean more = looks[0] == looksMax;
+        add(transactions.setMore(more), transactions.getCount());
+        // What was not looked at is taken for delayed messages, of which there are most.
+        add(delayed.setMore(more), more ? all - transactions.getCount() : delayed.getCount());
+    }
+}

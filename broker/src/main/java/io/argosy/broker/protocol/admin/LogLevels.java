@@ -1,0 +1,104 @@
+package io.argosy.broker.protocol.admin;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import io.argosy.broker.leader.core.Timers;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/** Levels of the log that an operator sets for a while. Only for programs that log with logback. */
+final class LogLevels {
+
+    private static final org.slf4j.Logger log = LoggerFactory.getLogger(LogLevels.class);
+
+    private static final List<String> LEVELS = List.of("error", "warn", "info", "debug", "trace");
+    private static final Duration TIME_MAX = Duration.ofDays(1);
+
+    /** Libraries are left alone: they would write down what clients send, with their keys. */
+    private static final String ALL = "io.argosy";
+
+    private static final String PACKAGE = "io\\.argosy(\\.[a-z]\\w*){1,3}";
+
+    /** @param before null if it was that of the logger above */
+    private record Change(@Nullable Level before, long number) {}
+
+    private final LoggerContext loggers;
+    private final Timers timers;
+
+    // Guarded by this: calls and timers have threads of their own.
+    private final Map<String, Change> changes = new HashMap<>();
+    private long count;
+
+    /** Of this process. */
+    LogLevels(Timers timers) {
+        this((LoggerContext) LoggerFactory.getILoggerFactory(), timers);
+    }
+
+    LogLevels(LoggerContext loggers, Timers timers) {
+        this.loggers = loggers;
+        this.timers = timers;
+    }
+
+    /**
+     * @param part a folder of the broker, or a module; empty for all
+     * @return why it was not set
+     */
+    synchronized Optional<String> set(String level, String part, Duration time) {
+        if (!LEVELS.contains(level)) {
+            return Optional.of("the log level must be one of " + String.join(", ", LEVELS));
+        }
+        if (time.isNegative() || time.isZero() || time.compareTo(TIME_MAX) > 0) {
+            return Optional.of("the duration of the log level change must be greater than 0 and at most one day");
+        }
+        Optional<String> name = part.isEmpty()
+                ? Optional.of(ALL)
+                : Stream.of(ALL + ".broker." + part, ALL + "." + part)
+                        .filter(LogLevels::isPackage)
+                        .findFirst();
+        if (name.isEmpty()) {
+            return Optional.of(
+                    "there is no such component; use one of the components that have written log messages so far: "
+                            + String.join(", ", parts()));
+        }
+        Logger logger = loggers.getLogger(name.get());
+        Change earlier = changes.get(logger.getName());
+        Change change = new Change(earlier == null ? logger.getLevel() : earlier.before, ++count);
+        changes.put(logger.getName(), change);
+        log.info("log level set of={} level={} forSeconds={}", logger.getName(), level, time.toSeconds());
+        logger.setLevel(Level.toLevel(level));
+        timers.schedule(time.toNanos(), () -> end(logger, change));
+        return Optional.empty();
+    }
+
+    private synchronized void end(Logger logger, Change change) {
+        if (changes.remove(logger.getName(), change)) {
+            logger.setLevel(change.before);
+            log.info("log level restored of={}", logger.getName());
+        }
+    }
+
+    /** Also one that has no logger yet: a follower has not loaded what only a leader runs. */
+    private static boolean isPackage(String name) {
+        return name.matches(PACKAGE)
+                && LogLevels.class.getResource("/" + name.replace('.', '/') + "/package-info.class") != null;
+    }
+
+    /** Packages with loggers, those of the broker without its name. */
+    private SortedSet<String> parts() {
+        SortedSet<String> parts = new TreeSet<>();
+        loggers.getLoggerList().stream()
+                .map(Logger::getName)
+                .filter(name -> name.matches(PACKAGE))
+                .forEach(name -> parts.add(name.replaceFirst("^io\\.argosy\\.(broker\\.)?", "")));
+        return parts;
+    }
+}

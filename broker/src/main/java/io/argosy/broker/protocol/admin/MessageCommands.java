@@ -1,0 +1,326 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.access.Noticed;
+import io.argosy.broker.log.search.Found;
+import io.argosy.broker.log.search.Life;
+import io.argosy.broker.log.search.MessageSearch;
+import io.argosy.broker.log.search.Query;
+import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.filter.IllegalFilterException;
+import io.argosy.broker.state.store.StoreClosedException;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.topic.Topics;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.ExplainMessageRequest;
+import io.argosy.proto.v1.ExplainMessageResponse;
+import io.argosy.proto.v1.FindMessagesRequest;
+import io.argosy.proto.v1.FindMessagesResponse;
+import io.argosy.proto.v1.FoundMessage;
+import io.argosy.proto.v1.LifeEvent;
+import io.argosy.proto.v1.MessageFate;
+import io.argosy.proto.v1.MessagePlace;
+import io.argosy.raft.RaftNode.NotCommittedException;
+import io.argosy.wire.access.Right;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Searches in the messages of this replica. */
+final class MessageCommands {
+
+    private static final Logger log = LoggerFactory.getLogger(MessageCommands.class);
+
+    private static final int LIMIT_MAX = 1000;
+    private static final long WAIT_MILLIS = 1000;
+
+    /** Topic IDs start at 1. */
+    private static final int NO_TOPIC = 0;
+
+    /** So that other commands have threads left. */
+    private static final class Room {
+        private final Semaphore searches;
+
+        /** One more may wait for that: most searches are short. */
+        private final Semaphore waiting = new Semaphore(1);
+
+        Room(int searches) {
+            this.searches = new Semaphore(searches);
+        }
+
+        boolean enter() {
+            if (searches.tryAcquire()) {
+                return true;
+            }
+            if (!waiting.tryAcquire()) {
+                return false;
+            }
+            try {
+                return searches.tryAcquire(WAIT_MILLIS, TimeUnit.MILLISECONDS);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return false;
+            } finally {
+                waiting.release();
+            }
+        }
+
+        void leave() {
+            searches.release();
+        }
+    }
+
+    private final Room forSecret = new Room(2);
+
+    /** One more than a user has threads. */
+    private final Room forUsers = new Room(3);
+
+    private final Topics topics;
+    private final AdminParts.Messages messages;
+    private final Noticed noticed;
+
+    /** @param noticed hears who reads which topic */
+    MessageCommands(Topics topics, AdminParts.Messages messages, Noticed noticed) {
+        this.noticed = noticed;
+        this.topics = topics;
+        this.messages = messages;
+    }
+
+    void find(FindMessagesRequest request, StreamObserver<FindMessagesResponse> answers) {
+        FindMessagesResponse.Builder response = FindMessagesResponse.newBuilder();
+        answer(answers, response::setStatus, response::build, () -> {
+            Optional<TopicView> topic = topics.topic(request.getTopic());
+            if (request.getMessageId().isEmpty() && topic.isEmpty() && !isInAllTopics(request)) {
+                return TopicCommands.noSuchTopic(request.getTopic());
+            }
+            MessageSearch.Page page = messages.find(new Query(
+                    request.getMessageId(),
+                    isInAllTopics(request)
+                            ? readableTopics()
+                            : topic.map(named -> Set.of(named.topicId())).orElse(Set.of()),
+                    request.getKey(),
+                    filter(request),
+                    request.getFromMillis(),
+                    request.getToMillis() == 0 ? Long.MAX_VALUE : request.getToMillis(),
+                    request.getNewestFirst(),
+                    request.getLimit() == 0 ? LIMIT_MAX : Math.min(request.getLimit(), LIMIT_MAX),
+                    request.getNext()));
+            add(page.messages(), response);
+            response.setNext(page.next()).setEnd(page.end());
+            if (!isGuess(request.getKey()) && (response.getMessagesCount() > 0 || !isGuess(request.getMessageId()))) {
+                response.setReadBytes(page.readBytes()).setDiskBytes(page.diskBytes());
+            }
+            return AdminAnswers.OK;
+        });
+    }
+
+    /** It needs no right: it looks only where the caller may search by key. */
+    static boolean isInAllTopics(FindMessagesRequest request) {
+        return request.getTopic().isEmpty() && !request.getKey().isEmpty();
+    }
+
+    /** Others are left out before the search, so that neither limit nor pages tell of them. */
+    private Set<Integer> readableTopics() {
+        ContentRights rights = new ContentRights(Operator.current(), topics);
+        return topics.all().stream()
+                .map(TopicView::topicId)
+                .filter(topicId -> rights.sees(topicId) && rights.reads(topicId))
+                .collect(Collectors.toSet());
+    }
+
+    /** How much was read would tell a user whether some topic has a message with this id or key. */
+    private static boolean isGuess(String idOrKey) {
+        return Operator.current().isUser() && !idOrKey.isEmpty();
+    }
+
+    /** None beside an id: whether it finds the message would tell what is in it. */
+    private static Filter filter(FindMessagesRequest request) {
+        if (!request.getMessageId().isEmpty()) {
+            return Filter.ofTags("");
+        }
+        return request.getSql().isEmpty() ? Filter.ofTags(request.getTags()) : Filter.ofSql(request.getSql());
+    }
+
+    void explain(ExplainMessageRequest request, StreamObserver<ExplainMessageResponse> answers) {
+        ExplainMessageResponse.Builder response = ExplainMessageResponse.newBuilder();
+        answer(answers, response::setStatus, response::build, () -> {
+            Life life = messages.life(request.getMessageId(), request.getGroup());
+            response.setPartial(!life.whole());
+            tell(life, response);
+            if (!response.getMessage().isEmpty() || !isGuess(request.getMessageId())) {
+                response.setReadBytes(life.readBytes());
+            }
+            return AdminAnswers.OK;
+        });
+    }
+
+    /** Those that the caller may know of: others are none, or ids would tell it the topics of others. */
+    private void add(List<Found> found, FindMessagesResponse.Builder response) {
+        if (found.isEmpty()) {
+            return;
+        }
+        Operator operator = Operator.current();
+        ContentRights rights = new ContentRights(operator, topics);
+        Set<String> read = new HashSet<>();
+        for (Found message : found) {
+            if (rights.sees(message.topicId())) {
+                response.addMessages(found(message, rights));
+                if (rights.reads(message.topicId())) {
+                    read.add(rights.storedName(message.topicId()));
+                }
+            }
+        }
+        read.forEach(topic -> noticed.read(operator.told(), topic));
+    }
+
+    /** A message belongs to the topic that it was sent to. */
+    private void tell(Life life, ExplainMessageResponse.Builder response) {
+        Optional<Life.Place> origin = Stream.concat(
+                        life.events().stream().map(Life.Event::place),
+                        life.fates().stream().map(Life.Fate::place))
+                .findFirst();
+        if (origin.isEmpty() && life.message().isEmpty()) {
+            return;
+        }
+        Operator operator = Operator.current();
+        ContentRights rights = new ContentRights(operator, topics);
+        int topicId = origin.map(Life.Place::topicId).orElse(NO_TOPIC);
+        if (!rights.sees(topicId)) {
+            return; // As if there was none.
+        }
+        Optional<Right> lacks = rights.toRead(topicId);
+        lacks.ifPresent(right -> response.setLacks(right.toString()));
+        life.message().ifPresent(message -> response.setMessage(ContentRights.shown(message, lacks.isEmpty())));
+        if (life.message().isPresent() && lacks.isEmpty()) {
+            noticed.read(operator.told(), rights.storedName(topicId));
+        }
+        Predicate<Life.Place> seen = place -> rights.sees(place.topicId());
+        life.events().stream()
+                .filter(event -> seen.test(event.place()) && event.to().stream().allMatch(seen))
+                .filter(event -> event.group().isEmpty() || operator.seesGroup(event.group()))
+                .forEach(event -> response.addEvents(told(event, rights)));
+        life.fates().stream()
+                .filter(fate -> seen.test(fate.place()) && operator.seesGroup(fate.group()))
+                .forEach(fate -> response.addFates(told(fate)));
+    }
+
+    @FunctionalInterface
+    private interface Question {
+        AdminStatus answer();
+    }
+
+    private <T> void answer(
+            StreamObserver<T> answers, Consumer<AdminStatus> status, Supplier<T> response, Question question) {
+        Room room = Operator.current().isUser() ? forUsers : forSecret;
+        if (!room.enter()) {
+            answers.onError(notNow("this replica is busy with other searches: try again in a moment"));
+            return;
+        }
+        try {
+            status.accept(asked(question));
+        } catch (NotCommittedException e) {
+            log.debug("the log is being replaced", e);
+            answers.onError(notNow("this replica is copying its log from another replica: try again in a moment"));
+            return;
+        } catch (StatusRuntimeException e) {
+            answers.onError(e); // The caller lacks a right.
+            return;
+        } finally {
+            room.leave();
+        }
+        AdminAnswers.answer(answers, response.get());
+    }
+
+    /** Unlike a refusal, this makes callers ask another replica, and then again. */
+    private static StatusRuntimeException notNow(String why) {
+        return Status.RESOURCE_EXHAUSTED.withDescription(why).asRuntimeException();
+    }
+
+    private static AdminStatus asked(Question question) {
+        try {
+            return question.answer();
+        } catch (NotCommittedException | StatusRuntimeException e) {
+            throw e;
+        } catch (IllegalFilterException | IllegalArgumentException e) {
+            return AdminAnswers.status(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+        } catch (StoreClosedException e) {
+            throw e;
+        } catch (RuntimeException e) {
+            log.error("a search failed", e);
+            return AdminAnswers.status(AdminCode.ADMIN_CODE_INTERNAL, "the search failed: " + e);
+        }
+    }
+
+    private FoundMessage found(Found message, ContentRights rights) {
+        Optional<Right> lacks = rights.toRead(message.topicId());
+        FoundMessage.Builder found = FoundMessage.newBuilder()
+                .setMessage(ContentRights.shown(message.bytes(), lacks.isEmpty()))
+                .setTopic(name(message.topicId()))
+                .setQueueId(message.queueId())
+                .setStoredMillis(message.storedMillis());
+        lacks.ifPresent(right -> found.setLacks(right.toString()));
+        message.offset().ifPresent(found::setOffset);
+        message.dueMillis().ifPresent(found::setDueMillis);
+        return found.build();
+    }
+
+    private LifeEvent told(Life.Event event, ContentRights rights) {
+        LifeEvent.Builder told = LifeEvent.newBuilder()
+                .setWhat(event.what().name())
+                .setMillis(event.millis())
+                .setLogIndex(event.logIndex())
+                .setTerm(event.term())
+                .setPlace(told(event.place()))
+                .setGroup(event.group())
+                .setClient(event.client())
+                .setAttempt(event.attempt())
+                .setUntilMillis(event.untilMillis())
+                .setReason(event.reason())
+                .setLast(event.last());
+        if (rights.readsFailures(event.place().topicId(), event.group())) {
+            told.setFailure(event.failure());
+        }
+        event.to().ifPresent(place -> told.setTo(told(place)));
+        event.committedMillis().ifPresent(told::setCommittedMillis);
+        return told.build();
+    }
+
+    private MessageFate told(Life.Fate fate) {
+        return MessageFate.newBuilder()
+                .setGroup(fate.group())
+                .setPlace(told(fate.place()))
+                .setState(fate.state().name())
+                .setAttempts(fate.attempts())
+                .setClient(fate.client())
+                .setUntilMillis(fate.untilMillis())
+                .addAllFilters(fate.filters())
+                .setLast(fate.last())
+                .build();
+    }
+
+    private MessagePlace told(Life.Place place) {
+        MessagePlace.Builder told =
+                MessagePlace.newBuilder().setTopic(name(place.topicId())).setQueueId(place.queueId());
+        if (place.offset() >= 0) {
+            told.setOffset(place.offset());
+        }
+        return told.build();
+    }
+
+    private String name(int topicId) {
+        return topics.topic(topicId).map(TopicView::name).orElse("");
+    }
+}

@@ -1,0 +1,181 @@
+package io.argosy.broker.protocol.admin;
+
+import com.google.protobuf.Message;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.ChangeNote;
+import io.argosy.proto.v1.ChangeOutcome;
+import io.argosy.proto.v1.NoteChangeResponse;
+import io.grpc.Context;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets operators change something only once it is noted who does, and notes how it ended. The replica that takes a call
+ * notes it, wherever the leader is; one that is passed on is noted already.
+ */
+final class NotedChanges implements ServerInterceptor {
+
+    private static final Logger log = LoggerFactory.getLogger(NotedChanges.class);
+
+    private final Changes changes;
+    private final RecentChanges recent = new RecentChanges();
+    private final OperatorCalls calls;
+    private final ChangeWords words;
+    private final ServerInterceptor threads;
+
+    /** @param threads where commands run, and where it is found out what they change */
+    NotedChanges(Changes changes, OperatorCalls calls, ChangeWords words, ServerInterceptor threads) {
+        this.changes = changes;
+        this.calls = calls;
+        this.words = words;
+        this.threads = threads;
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        Operator operator = Operator.current();
+        if (operator.isPassedOn()
+                || !calls.row(call.getMethodDescriptor()).note().mayChange()
+                || !changes.areNoted()) {
+            return threads.interceptCall(call, headers, next);
+        }
+        // On the threads of commands to note it, then on them again to do it.
+        return threads.interceptCall(call, headers, (taken, same) -> noted(operator, taken, same, next));
+    }
+
+    private <Q, A> ServerCall.Listener<Q> noted(
+            Operator operator, ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        Told<Q, A> told = new Told<>(call);
+        return new SimpleForwardingServerCallListener<>(threads.interceptCall(told, headers, next)) {
+            private @Nullable Q request;
+
+            @Override
+            public void onMessage(Q message) {
+                request = message;
+                super.onMessage(message);
+            }
+
+            @Override
+            public void onHalfClose() {
+                Optional<ChangeWords.Words> what = request == null
+                        ? Optional.empty() // The handler refuses it.
+                        : words.of(calls.row(call.getMethodDescriptor()).note(), request);
+                if (what.isEmpty()) {
+                    super.onHalfClose();
+                    return;
+                }
+                Runnable change = Context.current().wrap(super::onHalfClose);
+                String caller = operator.told().toString();
+                Running running = new Running(caller, what.get());
+                OptionalLong noted = recent.begin(caller, what.get().sameChange(), System.nanoTime());
+                if (noted.isPresent()) {
+                    told.begin(running, noted.getAsLong());
+                    change.run();
+                    return;
+                }
+                ChangeNote note = note(operator, call.getMethodDescriptor(), what.get());
+                var unused = changes.note(note).thenAccept(answer -> {
+                    if (answer.getStatus().getCode() == AdminCode.ADMIN_CODE_OK) {
+                        told.begin(running, answer.getNumber());
+                        change.run();
+                    } else if (what.get().alone()) {
+                        log.warn(
+                                "an administrative change is recorded only in the broker log, not in the audit log cause={}",
+                                answer.getStatus().getMessage());
+                        Changes.write(0, note);
+                        change.run();
+                    } else {
+                        refuse(call, answer);
+                    }
+                });
+            }
+        };
+    }
+
+    private static ChangeNote note(Operator operator, MethodDescriptor<?, ?> method, ChangeWords.Words what) {
+        return ChangeNote.newBuilder()
+                .setKind(ChangeWords.kind(method))
+                .setBy(operator.told())
+                .setAction(what.action())
+                .setResource(what.resource())
+                .setDetails(what.details())
+                .build();
+    }
+
+    /** In the words of the method, so that its caller tries again if that helps. */
+    private static <A> void refuse(ServerCall<?, A> call, NoteChangeResponse why) {
+        call.sendHeaders(new Metadata());
+        call.sendMessage(AdminAnswers.of(call.getMethodDescriptor(), why.getStatus()));
+        call.close(Status.OK, new Metadata());
+    }
+
+    /** A change that has a note. */
+    private record Running(String caller, ChangeWords.Words what) {}
+
+    /** Notes what the caller is told. */
+    private final class Told<Q, A> extends SimpleForwardingServerCall<Q, A> {
+        private volatile Optional<Running> running = Optional.empty();
+        private volatile long number;
+        private AdminStatus status = AdminAnswers.OK;
+
+        Told(ServerCall<Q, A> call) {
+            super(call);
+        }
+
+        void begin(Running change, long noted) {
+            running = Optional.of(change);
+            number = noted;
+        }
+
+        @Override
+        public void sendMessage(A answer) {
+            status = ChangeWords.outcome((Message) answer);
+            super.sendMessage(answer);
+        }
+
+        @Override
+        public void close(Status end, Metadata trailers) {
+            if (number != 0) {
+                AdminStatus outcome = end.isOk()
+                        ? status
+                        : AdminAnswers.status(AdminCode.ADMIN_CODE_INTERNAL, String.valueOf(end.getDescription()));
+                long about = number;
+                running.filter(change -> outcome.getCode() != AdminCode.ADMIN_CODE_OK || change.what.goesOnInSteps())
+                        .ifPresent(change ->
+                                recent.mayGoOn(change.caller, change.what.sameChange(), about, System.nanoTime()));
+                var unused = changes.ended(about, outcome(outcome)).thenAccept(answer -> {
+                    if (answer.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
+                        log.warn(
+                                "cannot record the outcome of an administrative change in the audit log change={}"
+                                        + " outcome={} cause={}",
+                                about,
+                                outcome.getCode(),
+                                answer.getStatus().getMessage());
+                    }
+                });
+            }
+            super.close(end, trailers);
+        }
+
+        private static ChangeOutcome outcome(AdminStatus status) {
+            String why = status.getMessage();
+            return ChangeOutcome.newBuilder()
+                    .setCode(status.getCode())
+                    .setMessage(why.length() <= ChangeWords.CHARS_MAX ? why : why.substring(0, ChangeWords.CHARS_MAX))
+                    .build();
+        }
+    }
+}

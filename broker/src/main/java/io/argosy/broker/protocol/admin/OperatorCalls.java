@@ -1,0 +1,450 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.timer.RecallHandle;
+import io.argosy.broker.protocol.admin.ChangeWords.Note;
+import io.argosy.broker.protocol.admin.OperatorGate.Needs;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.ChangeMembershipRequest;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.DeleteGroupRequest;
+import io.argosy.proto.v1.DeleteTopicRequest;
+import io.argosy.proto.v1.DescribeGroupRequest;
+import io.argosy.proto.v1.DescribeTopicRequest;
+import io.argosy.proto.v1.DropFilterRequest;
+import io.argosy.proto.v1.ExplainMessageRequest;
+import io.argosy.proto.v1.ForgetTopicRequest;
+import io.argosy.proto.v1.ListClientsRequest;
+import io.argosy.proto.v1.PurgeTopicRequest;
+import io.argosy.proto.v1.RedriveRequest;
+import io.argosy.proto.v1.ReportStopResponse;
+import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.proto.v1.UndeleteRequest;
+import io.argosy.wire.access.Right;
+import io.argosy.wire.access.Right.Action;
+import io.argosy.wire.access.Right.Resource;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.ServerCalls;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The calls of operators, a row for each: who may make it, how it is noted, and what answers it. The service cannot be
+ * built while a method has no row.
+ */
+final class OperatorCalls {
+
+    /** What a user needs for a call, and how a note of it reads. */
+    record Row<Q>(Needs<Q> needs, Note<Q> note) {}
+
+    private final Map<String, Row<?>> rows = new HashMap<>();
+    private final ServerServiceDefinition.Builder service =
+            ServerServiceDefinition.builder(AdminGrpc.getServiceDescriptor());
+    private final AdminParts parts;
+    private final LeaderAdmin others;
+
+    OperatorCalls(AdminParts parts, LeaderAdmin others, FeatureCalls features, Changes changes, InstantSource clock) {
+        this.parts = parts;
+        this.others = others;
+
+        TopicCommands topics = new TopicCommands(parts, clock);
+        row(
+                AdminGrpc.getCreateTopicMethod(),
+                topic(Action.MANAGE, CreateTopicRequest::getName),
+                Note.ofTopic("create topic"),
+                withinQuota(Resource.TOPIC, request -> List.of(request.getName()), topics::createTopic));
+        row(
+                AdminGrpc.getAlterTopicMethod(),
+                topic(Action.MANAGE, AlterTopicRequest::getName),
+                Note.ofTopic("alter topic"),
+                topics::alterTopic);
+        row(
+                AdminGrpc.getSpreadTopicMethod(),
+                Needs.rights(request -> Stream.concat(
+                                Stream.of(topic(Action.MANAGE, request.getName())),
+                                request.getReadersList().stream()
+                                        .map(reader -> group(Action.DESCRIBE, reader.getGroup())))
+                        .toList()),
+                Note.ofTopic("spread topic"),
+                withinQuota(
+                        Resource.TOPIC,
+                        request -> List.of(request.getName()),
+                        withinQuota(
+                                Resource.GROUP,
+                                request -> request.getReadersList().stream()
+                                        .map(reader -> reader.getGroup())
+                                        .toList(),
+                                topics::spreadTopic)));
+        row(
+                AdminGrpc.getDeleteTopicMethod(),
+                topic(Action.MANAGE, DeleteTopicRequest::getName),
+                Note.ofTopic("delete topic"),
+                topics::deleteTopic);
+        row(
+                AdminGrpc.getDescribeTopicMethod(),
+                topic(Action.DESCRIBE, DescribeTopicRequest::getName),
+                Note.none(),
+                topics::describeTopic);
+        row(AdminGrpc.getListTopicsMethod(), Needs.nothing(), Note.none(), topics::listTopics);
+
+        DeletedCommands deleted = new DeletedCommands(parts, clock);
+        // Another replica may not have heard yet of a deletion that was just answered.
+        row(AdminGrpc.getListDeletedMethod(), Needs.nothing(), Note.none(), atLeader(deleted::list));
+        row(
+                AdminGrpc.getUndeleteTopicMethod(),
+                toUndelete(Resource.TOPIC, Action.PUBLISH),
+                Note.ofTopic("undelete topic", UndeleteRequest::getDryRun),
+                atLeader(
+                        Feature.UNDO,
+                        withinQuota(Resource.TOPIC, OperatorCalls::restoredName, deleted::undeleteTopic)));
+        row(
+                AdminGrpc.getUndeleteGroupMethod(),
+                // What its consumers said of their failures comes with it.
+                toUndelete(Resource.GROUP, Action.SUBSCRIBE),
+                Note.ofGroup("undelete group", UndeleteRequest::getDryRun),
+                atLeader(
+                        Feature.UNDO,
+                        withinQuota(Resource.GROUP, OperatorCalls::restoredName, deleted::undeleteGroup)));
+        row(
+                AdminGrpc.getPurgeTopicMethod(),
+                topic(Action.MANAGE, PurgeTopicRequest::getName),
+                Note.ofTopic("end deleted topic"),
+                atLeader(Feature.UNDO, deleted::purgeTopic));
+
+        ConsumerGroupCommands groups = new ConsumerGroupCommands(parts, clock);
+        row(
+                AdminGrpc.getConfigureGroupMethod(),
+                group(Action.MANAGE, ConfigureGroupRequest::getName),
+                Note.ofGroup("configure group"),
+                withinQuota(
+                        Resource.GROUP,
+                        request -> request.getCreate() ? List.of(request.getName()) : List.of(),
+                        new GroupSettingCommands(parts, clock)::configure));
+        row(
+                AdminGrpc.getDeleteGroupMethod(),
+                group(Action.MANAGE, DeleteGroupRequest::getName),
+                Note.ofGroup("delete group"),
+                atLeader(Feature.SETTINGS, groups::deleteGroup));
+        row(
+                AdminGrpc.getForgetTopicMethod(),
+                group(Action.MANAGE, ForgetTopicRequest::getGroup),
+                Note.ofGroup("forget topic"),
+                atLeader(Feature.FORGET_TOPIC, groups::forgetTopic));
+        row(
+                AdminGrpc.getDropFilterMethod(),
+                group(Action.MANAGE, DropFilterRequest::getGroup),
+                Note.ofGroup("drop filter"),
+                atLeader(Feature.KEPT_FILTERS, groups::dropFilter));
+        row(
+                AdminGrpc.getDescribeGroupMethod(),
+                group(Action.DESCRIBE, DescribeGroupRequest::getName),
+                Note.none(),
+                groups::describeGroup);
+        row(AdminGrpc.getListGroupsMethod(), Needs.nothing(), Note.none(), groups::listGroups);
+        row(
+                AdminGrpc.getSeekGroupMethod(),
+                // The answer tells where the topic begins and ends.
+                Needs.rights(request -> List.of(
+                        group(request.getDryRun() ? Action.DESCRIBE : Action.MANAGE, request.getGroup()),
+                        topic(Action.DESCRIBE, request.getTopic()))),
+                Note.ofGroup("seek", SeekGroupRequest::getDryRun),
+                atLeader(Feature.ATTEMPTS, new SeekCommands(parts)::seek));
+        row(
+                AdminGrpc.getListClientsMethod(),
+                groupIfNamed(ListClientsRequest::getGroup),
+                Note.none(),
+                atLeader(new ClientCommands(parts.leading().clients())::list));
+
+        MessageCommands messages = new MessageCommands(parts.state().topics(), parts.messages(), changes.noticed());
+        row(
+                AdminGrpc.getFindMessagesMethod(),
+                // A condition tells what is in a message, too.
+                Needs.rights(request -> !request.getMessageId().isEmpty() || MessageCommands.isInAllTopics(request)
+                        ? List.of()
+                        : conditional(
+                                topic(Action.DESCRIBE, request.getTopic()),
+                                topic(Action.SUBSCRIBE, request.getTopic()),
+                                request.getKey(),
+                                request.getTags(),
+                                request.getSql())),
+                Note.none(),
+                (request, call) -> messages.find(request, call.answers()));
+        row(
+                AdminGrpc.getExplainMessageMethod(),
+                groupIfNamed(ExplainMessageRequest::getGroup),
+                Note.none(),
+                (request, call) -> messages.explain(request, call.answers()));
+
+        RedriveCommands letters = new RedriveCommands(parts);
+        row(
+                AdminGrpc.getListDeadLettersMethod(),
+                Needs.rights(request -> conditional(
+                        group(Action.DESCRIBE, request.getGroup()),
+                        group(Action.SUBSCRIBE, request.getGroup()),
+                        request.getTags(),
+                        request.getSql())),
+                Note.none(),
+                letters::list);
+        Needs<RedriveRequest> toRedrive = Needs.rights(request -> conditional(
+                group(Action.MANAGE, request.getGroup()),
+                group(Action.SUBSCRIBE, request.getGroup()),
+                request.getTags(),
+                request.getSql()));
+        row(AdminGrpc.getRedriveMethod(), toRedrive, Note.ofGroup(ChangeWords.REDRIVE), letters::redrive);
+        row(
+                AdminGrpc.getRedriveToGroupMethod(),
+                toRedrive,
+                Note.ofGroup(ChangeWords.REDRIVE_TO_GROUP),
+                letters::redriveToGroup);
+        row(
+                AdminGrpc.getBuryMessageMethod(),
+                // The dead letter holds the whole message, and who reads the group's dead letters reads that.
+                Needs.rights(request ->
+                        List.of(group(Action.MANAGE, request.getGroup()), topic(Action.SUBSCRIBE, request.getTopic()))),
+                Note.ofGroup("make a dead letter"),
+                letters::bury);
+
+        TimerCommands timers = new TimerCommands(parts, clock);
+        row(
+                AdminGrpc.getListTimersMethod(),
+                Needs.rights(request -> request.getTopic().isEmpty()
+                        ? List.of()
+                        : conditional(
+                                topic(Action.DESCRIBE, request.getTopic()),
+                                topic(Action.SUBSCRIBE, request.getTopic()),
+                                request.getKey())),
+                Note.none(),
+                timers::list);
+        row(AdminGrpc.getCountTimersMethod(), describeCluster(), Note.none(), timers::count);
+        row(
+                AdminGrpc.getRecallTimerMethod(),
+                Needs.rights(request -> ofHandle(request.getRecallHandle())),
+                Note.of("recall message"),
+                timers::recall);
+
+        TransactionCommands transactions = new TransactionCommands(parts, clock);
+        row(AdminGrpc.getListTransactionsMethod(), Needs.nothing(), Note.none(), transactions::list);
+        row(
+                AdminGrpc.getFinishTransactionMethod(),
+                Needs.rights(request -> ofHandle(request.getTransactionId())),
+                Note.of("end transaction"),
+                transactions::finish);
+
+        ReplicaCommands replica = new ReplicaCommands(parts, features, clock);
+        row(AdminGrpc.getDescribeReplicaMethod(), describeCluster(), Note.none(), replica::describeReplica);
+        row(AdminGrpc.getScrubMethod(), Needs.clusterSecret(), Note.none(), replica::scrub);
+        row(
+                AdminGrpc.getBootstrapMethod(),
+                Needs.clusterSecret(),
+                Note.ifItCan("found broker group"),
+                replica::bootstrap);
+
+        ControlCommands controls = new ControlCommands(parts.controls());
+        row(AdminGrpc.getDrainMethod(), Needs.clusterSecret(), Note.ifItCan("drain replica"), controls::drain);
+        row(
+                AdminGrpc.getSetLogLevelMethod(),
+                Needs.clusterSecret(),
+                Note.ifItCan("set log level"),
+                controls::setLogLevel);
+        row(AdminGrpc.getReloadMethod(), Needs.clusterSecret(), Note.ifItCan("reload configuration"), controls::reload);
+
+        GroupChanges replicas = new GroupChanges(parts, features);
+        row(
+                AdminGrpc.getChangeMembershipMethod(),
+                Needs.clusterSecret(),
+                Note.ifItCan("change replicas", ChangeMembershipRequest::hasJudgeRemovalId),
+                replicas::changeMembership);
+        row(
+                AdminGrpc.getTransferLeadershipMethod(),
+                Needs.clusterSecret(),
+                Note.ifItCan("transfer leadership"),
+                replicas::transferLeadership);
+        row(
+                AdminGrpc.getHoldFeaturesMethod(),
+                Needs.clusterSecret(),
+                Note.ifItCan("hold feature level"),
+                features::hold);
+        row(AdminGrpc.getRaiseFeaturesMethod(), Needs.clusterSecret(), Note.of("raise feature level"), features::raise);
+
+        StageCommands stages = new StageCommands(parts, clock);
+        row(
+                AdminGrpc.getChangeStageMethod(),
+                Needs.superuser(),
+                Note.of("change stage of broker group"),
+                atLeader(Feature.LEAVING, stages::change));
+        // Names all topics and consumer groups.
+        row(AdminGrpc.getDescribeLeftMethod(), Needs.superuser(), Note.none(), atLeader(stages::describeLeft));
+
+        SettingsCommands settings = new SettingsCommands(parts, clock);
+        UserSecrets secrets = new UserSecrets(parts.cluster());
+        row(AdminGrpc.getDescribeSettingsMethod(), Needs.superuser(), Note.none(), settings::describe);
+        row(
+                AdminGrpc.getReplaceSettingsMethod(),
+                Needs.superuser(),
+                Note.of("change cluster settings"),
+                settings::replace);
+        row(
+                AdminGrpc.getListMissingRightsMethod(),
+                Needs.superuser(),
+                Note.ifItCan("forget missing rights", request -> !request.getForget()),
+                settings::missing);
+        // Encrypts, and keeps nothing.
+        row(
+                AdminGrpc.getSealSecretMethod(),
+                Needs.superuser(),
+                Note.none(),
+                (request, call) -> call.answer(secrets.seal(request, Operator.current())));
+        // About the user itself.
+        row(AdminGrpc.getDescribeCallerMethod(), Needs.nothing(), Note.none(), settings::describeCaller);
+
+        row(AdminGrpc.getListChangesMethod(), Needs.superuser(), Note.none(), changes::list);
+        // Between servers.
+        row(
+                AdminGrpc.getListChangedSettingsMethod(),
+                Needs.clusterSecret(),
+                Note.none(),
+                new SettingsForOthers(parts)::list);
+        row(AdminGrpc.getNoteChangeMethod(), Needs.clusterSecret(), Note.none(), changes::note);
+        row(AdminGrpc.getReportStopMethod(), Needs.clusterSecret(), Note.none(), (report, call) -> {
+            parts.stops().hear(report);
+            call.answer(ReportStopResponse.getDefaultInstance());
+        });
+    }
+
+    private <Q, A> void row(
+            MethodDescriptor<Q, A> method, Needs<Q> needs, Note<Q> note, BiConsumer<Q, OperatorCall<A>> answers) {
+        rows.put(method.getFullMethodName(), new Row<>(needs, note));
+        service.addMethod(
+                method,
+                ServerCalls.asyncUnaryCall((request, caller) ->
+                        answers.accept(request, new OperatorCall<>(parts, others, method, request, caller))));
+    }
+
+    ServerServiceDefinition service() {
+        return service.build();
+    }
+
+    @SuppressWarnings("unchecked") // Put in by its method.
+    <Q> Row<Q> row(MethodDescriptor<Q, ?> method) {
+        return (Row<Q>)
+                Optional.ofNullable(rows.get(method.getFullMethodName())).orElseThrow();
+    }
+
+    /** @param created returns the names of the topics or consumer groups that a request may create */
+    private static <Q, A> BiConsumer<Q, OperatorCall<A>> withinQuota(
+            Resource resource, Function<Q, List<String>> created, BiConsumer<Q, OperatorCall<A>> answers) {
+        return (request, call) -> {
+            if (created.apply(request).stream().noneMatch(name -> call.exceedsQuota(resource, name))) {
+                answers.accept(request, call);
+            }
+        };
+    }
+
+    private static List<String> restoredName(UndeleteRequest request) {
+        return List.of(DeletedCommands.newName(request));
+    }
+
+    /** For what only the leader knows, or can do. */
+    private static <Q, A> BiConsumer<Q, OperatorCall<A>> atLeader(BiConsumer<Q, OperatorCall<A>> answers) {
+        return (request, call) -> call.lead(() -> answers.accept(request, call));
+    }
+
+    /** @param since refused before the group has it */
+    private static <Q, A> BiConsumer<Q, OperatorCall<A>> atLeader(
+            Feature since, BiConsumer<Q, OperatorCall<A>> answers) {
+        return (request, call) -> {
+            if (!call.lacks(since)) {
+                call.lead(() -> answers.accept(request, call));
+            }
+        };
+    }
+
+    private static <Q> Needs<Q> topic(Action action, Function<Q, String> name) {
+        return Needs.rights(request -> List.of(topic(action, name.apply(request))));
+    }
+
+    private static <Q> Needs<Q> group(Action action, Function<Q, String> name) {
+        return Needs.rights(request -> List.of(group(action, name.apply(request))));
+    }
+
+    private static <Q> Needs<Q> groupIfNamed(Function<Q, String> name) {
+        return Needs.rights(request ->
+                name.apply(request).isEmpty() ? List.of() : List.of(group(Action.DESCRIBE, name.apply(request))));
+    }
+
+    /**
+     * Rights hang on names. So another name is as much as reading all that the old one holds, and writing it there.
+     *
+     * @param toWrite what writes to such a resource
+     */
+    private static Needs<UndeleteRequest> toUndelete(Resource resource, Action toWrite) {
+        return Needs.rights(request -> {
+            String from = request.getName();
+            String to = DeletedCommands.newName(request);
+            Right manage = new Right(Action.MANAGE, resource, from, false);
+            return to.equals(from)
+                    ? List.of(manage)
+                    : List.of(
+                            manage,
+                            new Right(Action.MANAGE, resource, to, false),
+                            new Right(Action.SUBSCRIBE, resource, from, false),
+                            new Right(toWrite, resource, to, false));
+        });
+    }
+
+    private static <Q> Needs<Q> describeCluster() {
+        return Needs.rights(request -> List.of(Right.DESCRIBE_CLUSTER));
+    }
+
+    private static Right topic(Action action, String name) {
+        return new Right(action, Resource.TOPIC, name, false);
+    }
+
+    private static Right group(Action action, String name) {
+        return new Right(action, Resource.GROUP, name, false);
+    }
+
+    private static List<Right> conditional(Right always, Right ifAsked, String... conditions) {
+        List<Right> rights = new ArrayList<>(List.of(always));
+        for (String condition : conditions) {
+            if (!condition.isEmpty()) {
+                rights.add(ifAsked);
+                break;
+            }
+        }
+        return rights;
+    }
+
+    /**
+     * Nothing for a handle that is none of this broker group: its command refuses it. The leader may know a topic that
+     * this replica does not know yet, and asks for no right again.
+     */
+    private List<Right> ofHandle(String handle) {
+        return RecallHandle.decode(handle)
+                .filter(known -> known.brokerGroup().equals(parts.groupName()))
+                .map(known -> parts.state()
+                        .topics()
+                        .stored(known.topicId())
+                        .map(TopicView::name)
+                        .map(OperatorCalls::toManage)
+                        .orElse(List.of(Right.MANAGE_CLUSTER)))
+                .orElse(List.of());
+    }
+
+    /** Who may not know of the topic gets the answer for one that there is not, which comes first. */
+    private static List<Right> toManage(String topic) {
+        Right right = topic(Action.MANAGE, topic);
+        return Operator.current().seesTopic(topic) ? List.of(right) : List.of(Right.MANAGE_CLUSTER, right);
+    }
+}

@@ -1,0 +1,212 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.deadletter.DeadLetterCalls.Buried;
+import io.argosy.broker.leader.deadletter.DeadLetterCalls.Letter;
+import io.argosy.broker.leader.deadletter.DeadLetterCalls.RedriveOptions;
+import io.argosy.broker.leader.deadletter.DeadLetterCalls.Redriven;
+import io.argosy.broker.leader.deadletter.DeadLetterCalls.Refusing;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.filter.IllegalFilterException;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.BuryMessageRequest;
+import io.argosy.proto.v1.BuryMessageResponse;
+import io.argosy.proto.v1.DeadLetter;
+import io.argosy.proto.v1.ListDeadLettersRequest;
+import io.argosy.proto.v1.ListDeadLettersResponse;
+import io.argosy.proto.v1.RedriveRequest;
+import io.argosy.proto.v1.RedriveResponse;
+import io.argosy.wire.access.Right;
+import io.argosy.wire.access.Right.Action;
+import io.argosy.wire.access.Right.Resource;
+import io.argosy.wire.name.ResourceNames;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Messages that become dead letters by hand, and dead letters that go back to where they came from. */
+record RedriveCommands(AdminParts parts) {
+
+    private static final Logger log = LoggerFactory.getLogger(RedriveCommands.class);
+
+    private static final int AT_ONCE_MAX = 100;
+
+    void list(ListDeadLettersRequest request, OperatorCall<ListDeadLettersResponse> call) {
+        Optional<Filter> filter = filter(request.getGroup(), request.getTags(), request.getSql(), call);
+        if (filter.isPresent()) {
+            call.lead(() -> listHere(request, filter.get(), call));
+        }
+    }
+
+    private void listHere(ListDeadLettersRequest request, Filter filter, OperatorCall<ListDeadLettersResponse> call) {
+        parts.leading()
+                .consuming()
+                .listLetters(request.getGroup(), filter, request.getQueueId(), request.getFromOffset(), page -> {
+                    if (!page.leading()) {
+                        call.refuseWithoutLeader();
+                    } else if (!page.problem().isEmpty()) {
+                        call.refuse(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, page.problem());
+                    } else {
+                        call.answer(ListDeadLettersResponse.newBuilder()
+                                .setStatus(AdminAnswers.OK)
+                                .addAllLetters(page.letters().stream()
+                                        .map(RedriveCommands::info)
+                                        .toList())
+                                .setNextOffset(page.next())
+                                .addAllEndOffsets(page.ends())
+                                .setRedriveToGroupProblem(parts.state()
+                                        .features()
+                                        .lacks(Feature.REDRIVE_TO_GROUP)
+                                        .orElse(""))
+                                .build());
+                    }
+                });
+    }
+
+    private static DeadLetter info(Letter letter) {
+        return DeadLetter.newBuilder()
+                .setQueueId(letter.queueId())
+                .setOffset(letter.offset())
+                .setOriginTopic(letter.originTopic())
+                .setOriginQueue(letter.originQueue())
+                .setOriginOffset(letter.originOffset())
+                .setMessageGroup(letter.messageGroup())
+                .build();
+    }
+
+    void redrive(RedriveRequest request, OperatorCall<RedriveResponse> call) {
+        if (!call.lacks(Feature.ATTEMPTS)) {
+            redrive(request, false, call);
+        }
+    }
+
+    void redriveToGroup(RedriveRequest request, OperatorCall<RedriveResponse> call) {
+        if (!call.lacks(Feature.REDRIVE_TO_GROUP)) {
+            redrive(request, true, call);
+        }
+    }
+
+    private void redrive(RedriveRequest request, boolean onlyThisGroup, OperatorCall<RedriveResponse> call) {
+        Optional<Filter> filter = filter(request.getGroup(), request.getTags(), request.getSql(), call);
+        if (filter.isEmpty()) {
+            return;
+        }
+        if (request.getLettersCount() > AT_ONCE_MAX) {
+            call.refuse(
+                    AdminCode.ADMIN_CODE_INVALID_ARGUMENT,
+                    "at most " + AT_ONCE_MAX + " dead-letter messages can be redriven in one request");
+            return;
+        }
+        RedriveOptions options = new RedriveOptions(onlyThisGroup, refusing(Operator.current()));
+        call.lead(() -> redriveHere(request, filter.get(), options, call));
+    }
+
+    /** A redrive appends to the original topic, so it needs the permission to publish there. */
+    private Refusing refusing(Operator operator) {
+        return topic -> !operator.isUser() || parts.rights().mayWrite(operator.user(), topic)
+                ? Optional.empty()
+                : Optional.of(operator.refusal(Right.to(Action.PUBLISH, Resource.TOPIC, topic)));
+    }
+
+    private void redriveHere(
+            RedriveRequest request, Filter filter, RedriveOptions options, OperatorCall<RedriveResponse> call) {
+        Consumer<Redriven> answer = redriven -> {
+            if (!redriven.leading()) {
+                call.refuseWithoutLeader();
+                return;
+            }
+            call.answer(RedriveResponse.newBuilder()
+                    .setStatus(
+                            redriven.problem().isEmpty()
+                                    ? AdminAnswers.OK
+                                    : AdminAnswers.status(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, redriven.problem()))
+                    .setMoved(redriven.moved())
+                    .build());
+        };
+        if (request.getLettersCount() == 0) {
+            int max = request.getMax() == 0 ? AT_ONCE_MAX : Math.min(request.getMax(), AT_ONCE_MAX);
+            parts.leading().consuming().redrive(request.getGroup(), filter, max, options, answer);
+            return;
+        }
+        List<Letter> letters = request.getLettersList().stream()
+                .map(letter -> new Letter(
+                        letter.getQueueId(),
+                        letter.getOffset(),
+                        letter.getOriginTopic(),
+                        letter.getOriginQueue(),
+                        letter.getOriginOffset(),
+                        letter.getMessageGroup()))
+                .toList();
+        parts.leading().consuming().redrive(request.getGroup(), letters, options, answer);
+    }
+
+    /** Empty if it was refused. */
+    private static Optional<Filter> filter(String group, String tags, String sql, OperatorCall<?> call) {
+        Optional<String> problem = ResourceNames.groupProblem(group);
+        if (problem.isEmpty()) {
+            try {
+                return Optional.of(sql.isEmpty() ? Filter.ofTags(tags) : Filter.ofSql(sql));
+            } catch (IllegalFilterException e) {
+                problem = Optional.of(String.valueOf(e.getMessage()));
+            }
+        }
+        call.refuse(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, problem.get());
+        return Optional.empty();
+    }
+
+    void bury(BuryMessageRequest request, OperatorCall<BuryMessageResponse> call) {
+        if (call.lacks(Feature.ATTEMPTS)) {
+            return;
+        }
+        Optional<String> problem = ResourceNames.groupProblem(request.getGroup());
+        if (problem.isPresent()) {
+            call.refuse(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, problem.get());
+            return;
+        }
+        call.lead(() -> buryHere(request, call));
+    }
+
+    private void buryHere(BuryMessageRequest request, OperatorCall<BuryMessageResponse> call) {
+        Optional<String> ignored = parts.state()
+                .topics()
+                .topic(request.getTopic())
+                .flatMap(topic -> parts.leading()
+                        .offsetConsumers()
+                        .moveProblem(request.getGroup(), topic, request.getQueueId(), request.getOffset()));
+        if (ignored.isPresent()) {
+            call.refuse(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, ignored.get());
+            return;
+        }
+        parts.leading()
+                .consuming()
+                .bury(request.getGroup(), request.getTopic(), request.getQueueId(), request.getOffset(), buried -> {
+                    switch (buried.outcome()) {
+                        case DONE -> {
+                            log.info(
+                                    "an operator moved a message to the dead-letter queue group={} topic={} queueId={} offset={}",
+                                    request.getGroup(),
+                                    request.getTopic(),
+                                    request.getQueueId(),
+                                    request.getOffset());
+                            call.answer(done(buried));
+                        }
+                        case NOT_LEADING -> call.refuseWithoutLeader();
+                        case NOT_FOUND -> call.refuse(AdminCode.ADMIN_CODE_NOT_FOUND, buried.problem());
+                        case REFUSED -> call.refuse(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, buried.problem());
+                    }
+                });
+    }
+
+    private static BuryMessageResponse done(Buried buried) {
+        BuryMessageResponse.Builder response = BuryMessageResponse.newBuilder()
+                .setStatus(AdminAnswers.OK)
+                .setMessageId(buried.messageId())
+                .setMessageGroup(buried.messageGroup())
+                .setClientId(buried.clientId())
+                .setHeldBy(buried.heldBy());
+        buried.heldOffset().ifPresent(response::setHeldOffset);
+        return response.build();
+    }
+}

@@ -1,0 +1,192 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.BootstrapRequest;
+import io.argosy.proto.v1.BootstrapResponse;
+import io.argosy.proto.v1.Catchup;
+import io.argosy.proto.v1.DamageReport;
+import io.argosy.proto.v1.DeletedUnread;
+import io.argosy.proto.v1.DescribeReplicaRequest;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.FlushMode;
+import io.argosy.proto.v1.FullTopic;
+import io.argosy.proto.v1.PeerProgress;
+import io.argosy.proto.v1.ScrubRequest;
+import io.argosy.proto.v1.ScrubResponse;
+import io.argosy.raft.RaftNode;
+import io.argosy.raft.RaftStatus;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.ScrubStatus;
+import io.argosy.server.process.ServerVersion;
+import java.time.InstantSource;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What is asked of this replica itself. */
+final class ReplicaCommands {
+
+    private static final Logger log = LoggerFactory.getLogger(ReplicaCommands.class);
+
+    private static final int LOSSES_MAX = 100;
+
+    private final AdminParts parts;
+    private final FeatureCalls features;
+    private final InstantSource clock;
+    private final long startedMillis;
+
+    ReplicaCommands(AdminParts parts, FeatureCalls features, InstantSource clock) {
+        this.parts = parts;
+        this.features = features;
+        this.clock = clock;
+        this.startedMillis = clock.millis();
+    }
+
+    void bootstrap(BootstrapRequest request, OperatorCall<BootstrapResponse> call) {
+        log.info("bootstrap requested group={}", parts.groupName());
+        var unused = parts.node().bootstrap().whenComplete((uuid, failure) -> {
+            BootstrapResponse.Builder response = BootstrapResponse.newBuilder();
+            if (failure == null) {
+                log.info("group created name={} uuid={}", parts.groupName(), uuid);
+                call.answer(response.setStatus(AdminAnswers.OK)
+                        .setGroupUuid(AdminAnswers.bytes(uuid))
+                        .build());
+            } else {
+                call.answer(response.setStatus(bootstrapFailure(AdminAnswers.cause(failure)))
+                        .build());
+            }
+        });
+    }
+
+    private AdminStatus bootstrapFailure(Throwable failure) {
+        if (failure instanceof RaftNode.BootstrapException) {
+            return AdminAnswers.status(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, String.valueOf(failure.getMessage()));
+        }
+        log.error("bootstrap failed", failure);
+        return AdminAnswers.status(AdminCode.ADMIN_CODE_INTERNAL, failure + "; see the log of this replica");
+    }
+
+    void describeReplica(DescribeReplicaRequest request, OperatorCall<DescribeReplicaResponse> call) {
+        RaftStatus status = parts.node().status();
+        DescribeReplicaResponse.Builder response = DescribeReplicaResponse.newBuilder()
+                .setStatus(AdminAnswers.OK)
+                .setGroupName(parts.groupName())
+                .setReplicaId(status.self().value())
+                .setStoreUuid(AdminAnswers.bytes(status.storeUuid()))
+                .setRole(role(status))
+                .setTerm(status.term())
+                .setLeaderId(status.leader().map(ReplicaId::value).orElse(0))
+                .setFirstIndex(status.firstIndex())
+                .setLastIndex(status.lastIndex())
+                .setDurableIndex(status.durableIndex())
+                .setCommitIndex(status.commitIndex())
+                .setAppliedIndex(status.appliedIndex())
+                .setLogBytes(status.logBytes())
+                .setDiskState(status.failure().orElse(status.diskFull() ? "FULL" : status.diskSlow() ? "SLOW" : "OK"))
+                .setUptimeMillis(clock.millis() - startedMillis)
+                .setVersion(ServerVersion.current());
+        status.groupUuid().map(AdminAnswers::bytes).ifPresent(response::setGroupUuid);
+        status.peers()
+                .forEach(peer -> response.addPeers(PeerProgress.newBuilder()
+                        .setReplicaId(peer.id().value())
+                        .setMatchIndex(peer.matchIndex())
+                        .setNextIndex(peer.nextIndex())
+                        .setInflightBytes(peer.inflightBytes())
+                        .setState(peer.state())
+                        .setReachable(peer.reachable())
+                        .setStanding(peer.standing().name())
+                        .setAppliedIndex(peer.appliedIndex())
+                        .setCaughtUp(peer.caughtUp())
+                        .setDiskSlow(peer.diskSlow())
+                        .setHollow(peer.hollow())
+                        .setSilent(peer.silent())
+                        .setSilentMillis(TimeUnit.NANOSECONDS.toMillis(peer.silentNanos()))
+                        .setNeverAnswered(!peer.answered())));
+        response.setHollow(status.hollow());
+        status.catchup()
+                .ifPresent(catchup -> response.setCatchup(Catchup.newBuilder()
+                        .setWhat(catchup.what())
+                        .setFromReplica(catchup.from().value())
+                        .setDoneBytes(catchup.doneBytes())
+                        .setTotalBytes(catchup.totalBytes())));
+        status.handingOverTo().ifPresent(to -> response.setHandingOverTo(to.value()));
+        status.membership().ifPresent(membership -> {
+            membership.members().forEach(member -> response.addMembers(AdminAnswers.info(member, membership)));
+            membership.retired().forEach(id -> response.addRetiredIds(id.value()));
+            response.setFlush(membership.isAsync() ? FlushMode.FLUSH_MODE_ASYNC : FlushMode.FLUSH_MODE_FSYNC);
+        });
+        status.damage()
+                .forEach(damage -> response.addDamage(DamageReport.newBuilder()
+                        .setFile(damage.file())
+                        .setFromIndex(damage.fromIndex())
+                        .setToIndex(damage.toIndex())
+                        .setDetail(damage.detail())));
+        response.addAllStopped(parts.stops()
+                .known(id -> status.peers().stream()
+                        .anyMatch(peer -> peer.id().value() == id && peer.reachable() && !peer.silent())));
+        addUnread(response);
+        parts.more().accept(response);
+        features.describe(response);
+        call.answer(response.build());
+    }
+
+    /** What consumer groups have not read: deleted, or in the way of new messages. */
+    private void addUnread(DescribeReplicaResponse.Builder response) {
+        parts.leading().deletedUnread().losses().stream()
+                .limit(LOSSES_MAX)
+                .forEach(loss -> response.addDeletedUnread(DeletedUnread.newBuilder()
+                        .setGroup(loss.group())
+                        .setTopic(loss.topic().name())
+                        .setMessages(loss.messages())));
+        parts.leading()
+                .retention()
+                .fullTopics()
+                .forEach(full -> response.addFullTopics(
+                        FullTopic.newBuilder().setTopic(full.topic().name()).setGroup(full.group())));
+    }
+
+    private static String role(RaftStatus status) {
+        if (status.failure().isPresent()) {
+            return "FAILED";
+        }
+        if (status.groupUuid().isEmpty()) {
+            return "UNBORN";
+        }
+        if (!status.stranger()) {
+            return status.role().name();
+        }
+        boolean learner = status.membership()
+                .flatMap(m -> m.learner(status.self()))
+                .filter(m -> m.isStore(status.storeUuid()))
+                .isPresent();
+        return learner ? "LEARNER" : "STRANGER";
+    }
+
+    void scrub(ScrubRequest request, OperatorCall<ScrubResponse> call) {
+        ScrubResponse.Builder response = ScrubResponse.newBuilder();
+        if (request.getBegin() && request.getBytesPerSecond() < 0) {
+            call.answer(response.setStatus(AdminAnswers.status(
+                            AdminCode.ADMIN_CODE_INVALID_ARGUMENT,
+                            "the scrub rate in bytes per second must be below " + Long.MAX_VALUE))
+                    .build());
+            return;
+        }
+        // Before it begins: the asker waits until more have finished than these.
+        ScrubStatus now = parts.node().scrubbed();
+        if (request.getBegin()) {
+            log.info("scrub requested bytesPerSecond={}", request.getBytesPerSecond());
+            parts.node().scrub(request.getBytesPerSecond());
+        }
+        call.answer(response.setStatus(AdminAnswers.OK)
+                .setReplicaId(parts.node().status().self().value())
+                .setRunning(now.running())
+                .setFinished(now.finished())
+                .setDoneBytes(now.doneBytes())
+                .setTotalBytes(now.totalBytes())
+                .setDamaged(now.damaged())
+                .setRepaired(now.repaired())
+                .addAllOpen(now.open())
+                .build());
+    }
+}

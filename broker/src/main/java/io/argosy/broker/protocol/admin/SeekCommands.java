@@ -1,0 +1,135 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.consume.Consuming.Move;
+import io.argosy.broker.state.command.GroupSettings;
+import io.argosy.broker.state.group.GroupViews.GroupView;
+import io.argosy.broker.state.group.GroupViews.QueueView;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.proto.v1.SeekGroupResponse;
+import io.argosy.proto.v1.SoughtQueue;
+import io.argosy.wire.name.ResourceNames;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Consumer groups that go on elsewhere. */
+record SeekCommands(AdminParts parts) {
+
+    private static final Logger log = LoggerFactory.getLogger(SeekCommands.class);
+
+    void seek(SeekGroupRequest request, OperatorCall<SeekGroupResponse> call) {
+        // A group may have begun a moment ago.
+        parts.leading().consuming().whenSettled(() -> seekSettled(request, call));
+    }
+
+    private void seekSettled(SeekGroupRequest request, OperatorCall<SeekGroupResponse> call) {
+        Optional<TopicView> topic = parts.state().topics().topic(request.getTopic());
+        Optional<AdminStatus> problem = problem(request, topic);
+        if (problem.isPresent() || topic.isEmpty()) {
+            problem.ifPresent(call::end);
+            return;
+        }
+        SeekGroupResponse.Builder response = SeekGroupResponse.newBuilder()
+                .setStatus(AdminAnswers.OK)
+                .setConsumersUnknown(parts.leading().offsetConsumers().areUnknown(request.getGroup(), topic.get()));
+        Map<Integer, Long> offsets = new HashMap<>();
+        Map<Integer, QueueView> progress = progress(request.getGroup(), topic.get());
+        for (int queueId = 0; queueId < topic.get().queueCount(); queueId++) {
+            if (!request.hasQueueId() || request.getQueueId() == queueId) {
+                SoughtQueue sought = sought(request, topic.get(), queueId, Optional.ofNullable(progress.get(queueId)));
+                response.addQueues(sought);
+                if (!request.getAheadOnly() || sought.getToOffset() > sought.getFromOffset()) {
+                    offsets.put(queueId, sought.getToOffset());
+                }
+            }
+        }
+        if (request.getDryRun() || offsets.isEmpty()) {
+            call.answer(response.build());
+            return;
+        }
+        log.info("consumer group offsets reset group={} topic={} offsets={}", request.getGroup(), topic, offsets);
+        Move move = request.getAheadOnly() ? Move.SKIP : Move.SEEK;
+        parts.leading().seek(request.getGroup(), topic.get().topicId(), move, offsets, outcome -> {
+            if (outcome.isDone()) {
+                call.answer(response.build());
+            } else {
+                call.end(AdminAnswers.ofGroupChange(outcome, "argosy group describe"));
+            }
+        });
+    }
+
+    private Optional<AdminStatus> problem(SeekGroupRequest request, Optional<TopicView> topic) {
+        Optional<String> name = ResourceNames.groupProblem(request.getGroup());
+        if (name.isPresent()) {
+            return Optional.of(AdminAnswers.status(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, name.get()));
+        }
+        // A dry run helps to plan the reset while the consumers still run.
+        Optional<String> ignored = topic.filter(any -> !request.getDryRun())
+                .flatMap(found -> parts.leading().offsetConsumers().seekProblem(request.getGroup(), found));
+        if (ignored.isPresent()) {
+            return Optional.of(AdminAnswers.status(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, ignored.get()));
+        }
+        if (parts.state().progress().group(request.getGroup()).isEmpty()) {
+            return Optional.of(
+                    AdminAnswers.status(
+                            AdminCode.ADMIN_CODE_NOT_FOUND,
+                            "there is no consumer group " + request.getGroup()
+                                    + "; list the consumer groups with 'argosy group list', or create it with 'argosy group create'"));
+        }
+        if (topic.isEmpty()) {
+            return Optional.of(AdminAnswers.status(
+                    AdminCode.ADMIN_CODE_NOT_FOUND,
+                    "there is no topic " + request.getTopic() + "; run 'argosy topic list' to list the topics"));
+        }
+        int queues = topic.get().queueCount();
+        return request.hasQueueId() && (request.getQueueId() < 0 || request.getQueueId() >= queues)
+                ? Optional.of(AdminAnswers.status(
+                        AdminCode.ADMIN_CODE_INVALID_ARGUMENT,
+                        "there is no such queue: topic " + request.getTopic() + " has queues 0 to " + (queues - 1)))
+                : Optional.empty();
+    }
+
+    private Map<Integer, QueueView> progress(String group, TopicView topic) {
+        Map<Integer, QueueView> queues = new HashMap<>();
+        parts.state().progress().group(group).map(GroupView::queues).stream()
+                .flatMap(all -> all.stream())
+                .filter(queue -> queue.topicId() == topic.topicId())
+                .forEach(queue -> queues.put(queue.queueId(), queue));
+        return queues;
+    }
+
+    private SoughtQueue sought(SeekGroupRequest request, TopicView topic, int queueId, Optional<QueueView> progress) {
+        long min = parts.state().queues().minOffset(topic.topicId(), queueId);
+        long max = parts.state().queues().maxOffset(topic.topicId(), queueId);
+        long from = Math.max(min, progress.map(QueueView::base).orElse(min));
+        long wanted = switch (request.getToCase()) {
+            case TIME_MILLIS -> parts.state().queues().offsetAt(topic.topicId(), queueId, request.getTimeMillis());
+            case OFFSET -> request.getOffset();
+            case EARLIEST, TO_NOT_SET -> request.getEarliest() ? min : max;
+        };
+        long to = Math.max(min, Math.min(max, wanted));
+        if (request.getAheadOnly()) {
+            to = Math.max(from, to);
+        }
+        // A group that never read the topic and begins at its end has nothing to read.
+        boolean atEnd = progress.isEmpty()
+                && parts.state()
+                        .progress()
+                        .settings(request.getGroup())
+                        .start()
+                        .equals(Optional.of(GroupSettings.Start.LATEST));
+        long unread = atEnd ? 0 : progress.map(QueueView::lag).orElse(max - min);
+        return SoughtQueue.newBuilder()
+                .setQueueId(queueId)
+                .setFromOffset(from)
+                .setToOffset(to)
+                .setAgain(Math.max(0, max - to - unread))
+                .setSkipped(to > from ? Math.max(0, unread - (max - to)) : 0)
+                .build();
+    }
+}

@@ -1,0 +1,106 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.session.SeenClient;
+import io.argosy.broker.state.command.ConfigureBrokerGroup;
+import io.argosy.broker.state.command.Stage;
+import io.argosy.broker.state.topic.GroupStage;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.ChangeStageRequest;
+import io.argosy.proto.v1.ChangeStageResponse;
+import io.argosy.proto.v1.DescribeLeftRequest;
+import io.argosy.proto.v1.DescribeLeftResponse;
+import io.argosy.proto.v1.Left;
+import io.argosy.proto.v2.ClientType;
+import java.time.InstantSource;
+
+/** A broker group that leaves the cluster; at its leader. */
+final class StageCommands {
+    private final AdminParts parts;
+    private final InstantSource clock;
+    private final GroupStage stage;
+
+    /** The last entry whose effects can be seen; 0 before the first one. */
+    private volatile long appliedIndex;
+
+    StageCommands(AdminParts parts, InstantSource clock) {
+        this.parts = parts;
+        this.clock = clock;
+        this.stage = parts.state().topics().stages();
+        parts.state()
+                .machine()
+                .onApplied(entries ->
+                        appliedIndex = entries.get(entries.size() - 1).index());
+    }
+
+    void describeLeft(DescribeLeftRequest request, OperatorCall<DescribeLeftResponse> call) {
+        call.answer(left());
+    }
+
+    private DescribeLeftResponse left() {
+        DescribeLeftResponse.Builder left = Leftovers.of(
+                parts.state(), parts.leading().clients().readings(), parts.groupName(), TimerCommands.LOOKS_MAX);
+        long knownMillis = stage.knownMillis();
+        long producers = stage.now() == Stage.LEAVING && clock.millis() < knownMillis ? producers() : 0;
+        if (producers > 0) {
+            left.addLeft(Left.newBuilder()
+                    .setKind(Left.Kind.OLD_ROUTES)
+                    .setCount(producers)
+                    .setUntilMillis(knownMillis));
+        }
+        return left.setStatus(AdminAnswers.OK)
+                .setLeaving(stage.now() == Stage.LEAVING)
+                .build();
+    }
+
+    private long producers() {
+        return parts.leading().clients().list("", Integer.MAX_VALUE, "").stream()
+                .filter(client -> client.type() == ClientType.PRODUCER && client.end() == SeenClient.End.NONE)
+                .count();
+    }
+
+    void change(ChangeStageRequest request, OperatorCall<ChangeStageResponse> call) {
+        switch (request.getStage()) {
+            case BROKER_GROUP_STAGE_SERVING -> propose(Stage.SERVING, 0, call);
+            case BROKER_GROUP_STAGE_LEAVING -> propose(Stage.LEAVING, 0, call);
+            case BROKER_GROUP_STAGE_GONE -> remove(call);
+            case BROKER_GROUP_STAGE_UNSPECIFIED, UNRECOGNIZED ->
+                call.refuse(
+                        AdminCode.ADMIN_CODE_INVALID_ARGUMENT,
+                        "the request does not specify whether to drain, undrain or remove the broker group");
+        }
+    }
+
+    private void remove(OperatorCall<ChangeStageResponse> call) {
+        // First: what is looked at is then at least as new.
+        long emptyAtIndex = appliedIndex;
+        if (left().getLeftCount() > 0) {
+            call.end(refusal("is not drained yet: run 'argosy broker-group list' to see what remains"));
+        } else {
+            propose(Stage.GONE, emptyAtIndex, call);
+        }
+    }
+
+    private void propose(Stage wanted, long emptyAtIndex, OperatorCall<ChangeStageResponse> call) {
+        call.change(new ConfigureBrokerGroup(clock.millis(), wanted, emptyAtIndex), Stage.class, now -> {
+            ChangeStageResponse.Builder answer = ChangeStageResponse.newBuilder();
+            if (now == wanted) {
+                return answer.setStatus(AdminAnswers.OK).build();
+            }
+            return answer.setOvertaken(now == Stage.LEAVING)
+                    .setStatus(refusal(
+                            switch (now) {
+                                case SERVING -> "is not being drained: run 'argosy broker-group drain' first";
+                                case LEAVING ->
+                                    "received new data while the command was checking that it is empty: try again";
+                                case GONE -> "was permanently removed from the cluster";
+                            }))
+                    .build();
+        });
+    }
+
+    private AdminStatus refusal(String why) {
+        return AdminAnswers.status(
+                AdminCode.ADMIN_CODE_FAILED_PRECONDITION, "broker group " + parts.groupName() + " " + why);
+    }
+}

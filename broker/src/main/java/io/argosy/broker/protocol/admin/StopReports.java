@@ -1,0 +1,91 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.proto.v1.StoppedReplica;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The last messages of replicas: one that stops itself on purpose tells the others why, because it cannot be asked any
+ * more. They tell operators. Thread-safe.
+ */
+public final class StopReports {
+
+    private static final Logger log = LoggerFactory.getLogger(StopReports.class);
+
+    /** The process must end, even if no other replica answers. */
+    private static final long PATIENCE_MILLIS = 500;
+
+    /** So long a replica that has said goodbye may still seem to answer. */
+    private static final long LAST_BREATH_MILLIS = 5_000;
+
+    private final InstantSource clock;
+    private final Map<Integer, Heard> heard = new ConcurrentHashMap<>();
+    private volatile Function<StoppedReplica, Future<?>> others = report -> {
+        throw new IllegalStateException("not connected yet");
+    };
+
+    private record Heard(StoppedReplica report, long atMillis) {}
+
+    public StopReports(InstantSource clock) {
+        this.clock = clock;
+    }
+
+    /** @param tellAll tells all other replicas; done when all have answered */
+    void through(Function<StoppedReplica, Future<?>> tellAll) {
+        others = tellAll;
+    }
+
+    /**
+     * Tells the others, as far as they answer within a moment. Never throws: the caller is about to end the process.
+     */
+    public void say(int replicaId, int exitCode, String reason) {
+        try {
+            others.apply(StoppedReplica.newBuilder()
+                            .setReplicaId(replicaId)
+                            .setExitCode(exitCode)
+                            .setReason(reason)
+                            .build())
+                    .get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException | RuntimeException e) {
+            log.info("could not send the stop reason to all other replicas reason={}", e.toString());
+        }
+    }
+
+    void hear(StoppedReplica report) {
+        log.warn(
+                "a replica has stopped itself and must be restarted replica={} exitCode={} reason={}",
+                report.getReplicaId(),
+                report.getExitCode(),
+                report.getReason());
+        heard.put(report.getReplicaId(), new Heard(report, clock.millis()));
+    }
+
+    /**
+     * What was said last by each that has not come back.
+     *
+     * @param answers whether the replica with the id answers this one now
+     */
+    List<StoppedReplica> known(IntPredicate answers) {
+        long nowMillis = clock.millis();
+        heard.entrySet()
+                .removeIf(each ->
+                        nowMillis - each.getValue().atMillis > LAST_BREATH_MILLIS && answers.test(each.getKey()));
+        return heard.values().stream()
+                .map(each -> each.report.toBuilder()
+                        .setAgeMillis(Math.max(0, nowMillis - each.atMillis))
+                        .build())
+                .toList();
+    }
+}

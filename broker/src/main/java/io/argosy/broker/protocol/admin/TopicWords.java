@@ -1,0 +1,84 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.state.command.KeptFilter;
+import io.argosy.broker.state.command.SpreadTopic.Reader;
+import io.argosy.broker.state.command.TopicPermission;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.command.WhenFull;
+import io.argosy.proto.v1.TopicReader;
+import java.util.Optional;
+
+/** Settings of topics, as requests and answers name them. Empty where a request does not say them. */
+final class TopicWords {
+
+    private TopicWords() {}
+
+    static Reader reader(TopicReader asked) {
+        return new Reader(
+                asked.getGroup(),
+                asked.getPulls(),
+                asked.getFiltersList().stream()
+                        .map(filter -> new KeptFilter(filter.getSql(), filter.getExpression(), filter.getUsedMillis()))
+                        .toList());
+    }
+
+    static TopicReader told(Reader reader) {
+        TopicReader.Builder told =
+                TopicReader.newBuilder().setGroup(reader.group()).setPulls(reader.pulls());
+        reader.filters()
+                .forEach(filter -> told.addFilters(TopicReader.Filter.newBuilder()
+                        .setExpression(filter.expression())
+                        .setSql(filter.sql())
+                        .setUsedMillis(filter.usedMillis())));
+        return told.build();
+    }
+
+    static Optional<TopicType> type(io.argosy.proto.v1.TopicType asked) {
+        return switch (asked) {
+            case TOPIC_TYPE_NORMAL -> Optional.of(TopicType.NORMAL);
+            case TOPIC_TYPE_FIFO -> Optional.of(TopicType.FIFO);
+            case TOPIC_TYPE_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
+        };
+    }
+
+    static io.argosy.proto.v1.TopicType told(TopicType type) {
+        return switch (type) {
+            case NORMAL -> io.argosy.proto.v1.TopicType.TOPIC_TYPE_NORMAL;
+            case FIFO -> io.argosy.proto.v1.TopicType.TOPIC_TYPE_FIFO;
+        };
+    }
+
+    static Optional<WhenFull> whenFull(io.argosy.proto.v1.WhenFull asked) {
+        return switch (asked) {
+            case WHEN_FULL_DELETE_OLDEST -> Optional.of(WhenFull.DELETE_OLDEST);
+            case WHEN_FULL_REFUSE -> Optional.of(WhenFull.REFUSE);
+            case WHEN_FULL_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
+        };
+    }
+
+    static io.argosy.proto.v1.WhenFull told(WhenFull whenFull) {
+        return switch (whenFull) {
+            case DELETE_OLDEST -> io.argosy.proto.v1.WhenFull.WHEN_FULL_DELETE_OLDEST;
+            case REFUSE -> io.argosy.proto.v1.WhenFull.WHEN_FULL_REFUSE;
+        };
+    }
+
+    static Optional<TopicPermission> permission(io.argosy.proto.v1.TopicPermission asked) {
+        return switch (asked) {
+            case TOPIC_PERMISSION_READ_WRITE -> Optional.of(TopicPermission.READ_WRITE);
+            case TOPIC_PERMISSION_READ -> Optional.of(TopicPermission.READ);
+            case TOPIC_PERMISSION_WRITE -> Optional.of(TopicPermission.WRITE);
+            case TOPIC_PERMISSION_NONE -> Optional.of(TopicPermission.NONE);
+            case TOPIC_PERMISSION_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
+        };
+    }
+
+    static io.argosy.proto.v1.TopicPermission told(TopicPermission permission) {
+        return switch (permission) {
+            case READ_WRITE -> io.argosy.proto.v1.TopicPermission.TOPIC_PERMISSION_READ_WRITE;
+            case READ -> io.argosy.proto.v1.TopicPermission.TOPIC_PERMISSION_READ;
+            case WRITE -> io.argosy.proto.v1.TopicPermission.TOPIC_PERMISSION_WRITE;
+            case NONE -> io.argosy.proto.v1.TopicPermission.TOPIC_PERMISSION_NONE;
+        };
+    }
+}

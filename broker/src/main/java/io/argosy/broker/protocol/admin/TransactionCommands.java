@@ -1,0 +1,136 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.timer.OrphanChecks;
+import io.argosy.broker.leader.timer.RecallHandle;
+import io.argosy.broker.state.command.Until;
+import io.argosy.broker.state.pending.WaitingMessage;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.FinishTransactionRequest;
+import io.argosy.proto.v1.FinishTransactionResponse;
+import io.argosy.proto.v1.ListTransactionsRequest;
+import io.argosy.proto.v1.ListTransactionsResponse;
+import io.argosy.proto.v1.TransactionInfo;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+
+/** Transactions that have not ended. */
+record TransactionCommands(AdminParts parts, InstantSource clock) {
+
+    /** The leader knows what producers were asked. Without one, the rest is told as applied here. */
+    void list(ListTransactionsRequest request, OperatorCall<ListTransactionsResponse> call) {
+        int limit = AdminAnswers.page(request.getLimit());
+        long nowMillis = clock.millis();
+        ListTransactionsResponse.Builder response = ListTransactionsResponse.newBuilder();
+        ContentRights rights =
+                new ContentRights(Operator.current(), parts.state().topics());
+        boolean[] more = {false};
+        int[] looks = {0};
+        parts.state().waiting().scanHalves(0, Long.MAX_VALUE, half -> {
+            boolean parked = OrphanChecks.isParked(nowMillis - half.millis());
+            if (request.getParked() && !parked) {
+                return false; // The others are younger.
+            }
+            if (response.getTransactionsCount() == limit || looks[0]++ == TimerCommands.LOOKS_MAX) {
+                more[0] = true;
+                return false;
+            }
+            parts.state()
+                    .waiting()
+                    .find(half.ticket())
+                    .filter(message -> rights.sees(message.topicId()))
+                    .ifPresent(message -> response.addTransactions(info(message, nowMillis, parked, rights)));
+            return true;
+        });
+        response.setStatus(listed(request, response.getTransactionsCount(), more[0]));
+        ListTransactionsResponse here = response.build();
+        response.getTransactionsBuilderList().forEach(each -> each.setWithoutLeader(true));
+        call.leadOr(response.build(), () -> call.answer(here));
+    }
+
+    /** @param more than are listed */
+    static AdminStatus listed(ListTransactionsRequest request, int listed, boolean more) {
+        return more && listed < request.getLimit()
+                ? AdminAnswers.status(
+                        AdminCode.ADMIN_CODE_OK,
+                        "only the oldest " + listed + " open transactions are listed, but there are more")
+                : AdminAnswers.OK;
+    }
+
+    private String topicName(WaitingMessage half) {
+        return parts.state().topics().topic(half.topicId()).map(TopicView::name).orElse("");
+    }
+
+    private TransactionInfo info(WaitingMessage half, long nowMillis, boolean parked, ContentRights rights) {
+        WaitingContent content = WaitingContent.of(half, parts.leading().bodies());
+        long ageMillis = Math.max(0, nowMillis - half.dueMillis());
+        return TransactionInfo.newBuilder()
+                .setTopic(topicName(half))
+                .setMessageId(content.label())
+                .addAllKeys(rights.reads(half.topicId()) ? content.keys() : List.of())
+                .setAgeMillis(ageMillis)
+                .setChecks(parts.askedTransactions().checks(half))
+                .setNextCheckMillis(parts.askedTransactions().nextCheckMillis(half))
+                .setParked(parked)
+                .setTransactionId(new RecallHandle(
+                                parts.groupName(), half.topicId(), new Until.Commit(), half.ticket(), content.id())
+                        .encode())
+                .build();
+    }
+
+    void finish(FinishTransactionRequest request, OperatorCall<FinishTransactionResponse> call) {
+        Optional<RecallHandle> id = RecallHandle.decode(request.getTransactionId());
+        if (id.isEmpty() || !id.get().brokerGroup().equals(parts.groupName())) {
+            call.refuse(
+                    AdminCode.ADMIN_CODE_INVALID_ARGUMENT,
+                    id.isEmpty()
+                            ? "invalid transaction ID: run 'argosy txn list' to list the transactions"
+                            : "the transaction belongs to broker group "
+                                    + id.get().brokerGroup() + ": select that broker group with --broker-group");
+            return;
+        }
+        call.lead(() -> finishHere(id.get(), request, call));
+    }
+
+    private void finishHere(
+            RecallHandle id, FinishTransactionRequest request, OperatorCall<FinishTransactionResponse> call) {
+        parts.leading()
+                .transactionEnds()
+                .end(
+                        id,
+                        request.getCommit(),
+                        ended -> call.end(
+                                switch (ended) {
+                                    case DONE -> AdminAnswers.OK;
+                                    case OPPOSITE ->
+                                        AdminAnswers.status(
+                                                AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+                                                "the transaction was "
+                                                        + (request.getCommit() ? "rolled back" : "committed")
+                                                        + " already");
+                                    case UNKNOWN_TRANSACTION ->
+                                        AdminAnswers.status(
+                                                AdminCode.ADMIN_CODE_NOT_FOUND,
+                                                "the transaction is not open: it ended so long ago that the broker no longer knows its outcome");
+                                    case ELSEWHERE ->
+                                        AdminAnswers.status(
+                                                AdminCode.ADMIN_CODE_INVALID_ARGUMENT,
+                                                "the transaction belongs to another broker group");
+                                    case BUSY ->
+                                        AdminAnswers.status(
+                                                AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+                                                "the log is not accepting writes at the moment: try again");
+                                    case UNREADABLE ->
+                                        AdminAnswers.status(
+                                                AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+                                                "the leader cannot read the transaction's message at the moment: try again");
+                                    case NOT_LEADER -> AdminAnswers.noLeader(parts.groupName());
+                                    case OUTCOME_UNKNOWN ->
+                                        AdminAnswers.status(
+                                                AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME,
+                                                "the leader changed during the request: it is safe to try again");
+                                }));
+    }
+}

@@ -1,0 +1,96 @@
+package io.argosy.broker.protocol.registration;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The other broker group in which each FIFO topic was last seen. A name server forgets a broker group that is down when
+ * the name server restarts, or after a day at most. Without this record, the next send would auto-create the topic a
+ * second time and break the order of its message groups.
+ *
+ * <p>The file {@code fifo-topics} in the data directory has one line per topic: its name, a space and the broker group.
+ * Confined to the thread of {@link OtherGroups}.
+ */
+final class FifoTopicLocations {
+
+    private static final Logger log = LoggerFactory.getLogger(FifoTopicLocations.class);
+
+    private final Path file;
+    private Map<String, String> groupByTopic = new HashMap<>();
+    private boolean saveFailed;
+
+    /** Loads the file if it exists. */
+    FifoTopicLocations(Path dataDirectory) {
+        this.file = dataDirectory.resolve("fifo-topics");
+        try {
+            for (String line : Files.readAllLines(file, StandardCharsets.UTF_8)) {
+                String[] fields = line.split(" ", 2);
+                if (fields.length == 2) {
+                    groupByTopic.put(fields[0], fields[1]);
+                } else {
+                    log.warn("ignoring a malformed line file={} line={}", file, line);
+                }
+            }
+        } catch (NoSuchFileException e) {
+            log.debug("no FIFO topic of another broker group is recorded file={}", file);
+        } catch (IOException e) {
+            log.warn("cannot read the locations of FIFO topics file={} reason={}", file, e.toString());
+        }
+    }
+
+    /** The broker group in which the topic was last seen as a FIFO topic. */
+    Optional<String> brokerGroupOf(String topic) {
+        return Optional.ofNullable(groupByTopic.get(topic));
+    }
+
+    /**
+     * Replaces the records of the broker groups that a name server reports, and keeps those of all other groups.
+     *
+     * @param reported the FIFO topics of each reported broker group, which may be none
+     */
+    void update(Map<String, Set<String>> reported) {
+        Map<String, String> updated = new HashMap<>(groupByTopic);
+        updated.values().removeIf(reported::containsKey);
+        reported.forEach((group, topics) -> topics.forEach(topic -> updated.put(topic, group)));
+        if (saveFailed || !updated.equals(groupByTopic)) {
+            groupByTopic = updated;
+            save();
+        }
+    }
+
+    private void save() {
+        List<String> lines = groupByTopic.entrySet().stream()
+                .map(entry -> entry.getKey() + " " + entry.getValue())
+                .sorted()
+                .toList();
+        Path next = file.resolveSibling("fifo-topics.next");
+        try {
+            Files.write(
+                    next,
+                    lines,
+                    StandardCharsets.UTF_8,
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.TRUNCATE_EXISTING,
+                    StandardOpenOption.DSYNC);
+            Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+            saveFailed = false;
+        } catch (IOException e) {
+            if (!saveFailed) {
+                log.warn("cannot save the locations of FIFO topics, retrying file={} reason={}", file, e.toString());
+            }
+            saveFailed = true;
+        }
+    }
+}

@@ -1,0 +1,162 @@
+package io.argosy.broker.protocol.registration;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.core.Proposals;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.settings.ChangedSettings;
+import io.argosy.proto.v1.ListChangedSettingsRequest;
+import io.argosy.proto.v1.ListChangedSettingsResponse;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * While this replica leads: asks the other broker groups in turn for their settings of topics and consumer groups, and
+ * brings the newer ones into the log of this group. In a new group each replica asks, until it has those of the
+ * consumer groups.
+ */
+public final class NewerSettings {
+    private static final Logger log = LoggerFactory.getLogger(NewerSettings.class);
+
+    /** Ten seconds: then a new group opens without them, and takes them when it can. */
+    private static final int LOOKS_MAX = 20;
+
+    private final ChangedSettings own;
+    private final BooleanSupplier copies;
+    private final Proposals proposals;
+    private final AdminLinks links;
+    private final InstantSource clock;
+
+    /** By admin address. */
+    private final Map<String, Source> sources = new HashMap<>();
+
+    private int turn;
+    private volatile boolean asked;
+
+    /** @param copies whether this replica leads, and the log may hold copies */
+    public NewerSettings(
+            ChangedSettings own, BooleanSupplier copies, Proposals proposals, AdminLinks links, InstantSource clock) {
+        this.own = own;
+        this.copies = copies;
+        this.proposals = proposals;
+        this.links = links;
+        this.clock = clock;
+    }
+
+    /** Whether a new group need wait no longer: it has what another one has, or no other one tells it. Any thread. */
+    public boolean areTaken() {
+        return asked || addresses().isEmpty();
+    }
+
+    private List<String> addresses() {
+        return links.targets().stream().map(AdminLinks.Target::address).toList();
+    }
+
+    /** Call it about twice a second, from one thread. */
+    public void look() {
+        boolean isNew = !asked && own.topics().version() == 0;
+        List<String> addresses = copies.getAsBoolean() || isNew ? addresses() : List.of();
+        sources.keySet().retainAll(addresses);
+        if (addresses.isEmpty()) {
+            return;
+        }
+        if (++turn == LOOKS_MAX) {
+            asked = true;
+        }
+        sources.computeIfAbsent(addresses.get(Math.floorMod(turn, addresses.size())), Source::new)
+                .ask();
+    }
+
+    /**
+     * How far the settings of another group were taken.
+     *
+     * @param revision that it told with the first page; 0 before that
+     * @param topicsVersion of this group then: a topic that was created since has missed its settings
+     * @param next page; empty after the last one
+     */
+    private record Taken(long revision, long topicsVersion, String next) {}
+
+    /** A replica of another group. */
+    private final class Source {
+        private final String address;
+        private final AtomicBoolean asking = new AtomicBoolean();
+
+        private volatile Taken taken = new Taken(0, 0, "");
+        private volatile String lastTrouble = "";
+
+        Source(String address) {
+            this.address = address;
+        }
+
+        void ask() {
+            if (!asking.compareAndSet(false, true)) {
+                return;
+            }
+            Taken before = taken;
+            long topicsVersion = own.topics().version();
+            boolean first = before.next.isEmpty();
+            ListChangedSettingsRequest request = ListChangedSettingsRequest.newBuilder()
+                    .setKnownRevision(first && before.topicsVersion == topicsVersion ? before.revision : 0)
+                    .setAfter(before.next)
+                    .build();
+            var unused = links.<ListChangedSettingsResponse>ask(
+                            address, (stub, answer) -> stub.listChangedSettings(request, answer))
+                    .thenCompose(page -> take(page).thenAccept(all -> {
+                        if (all) {
+                            taken = first
+                                    ? new Taken(page.getRevision(), topicsVersion, page.getNext())
+                                    : new Taken(before.revision, before.topicsVersion, page.getNext());
+                            if (page.getNext().isEmpty()) {
+                                asked = true;
+                            }
+                        }
+                    }))
+                    .whenComplete((done, failure) -> {
+                        if (failure != null) {
+                            failed(String.valueOf(failure.getMessage()));
+                        }
+                        asking.set(false);
+                    });
+        }
+
+        /** True once this replica has applied all that is news on the page. */
+        private CompletableFuture<Boolean> take(ListChangedSettingsResponse page) {
+            List<Command> news = new ArrayList<>();
+            for (ByteString copy : page.getCopiesList()) {
+                own.news(copy.asReadOnlyByteBuffer(), clock.millis()).ifPresent(news::add);
+            }
+            if (news.isEmpty() || !copies.getAsBoolean()) {
+                return CompletableFuture.completedFuture(news.isEmpty());
+            }
+            // The page is requested again until the feature level here allows the rest.
+            boolean complete = !news.removeIf(copy -> !own.isSupported(copy));
+            if (news.isEmpty()) {
+                return CompletableFuture.completedFuture(false);
+            }
+            log.info("copying newer settings of topics and consumer groups from={} count={}", address, news.size());
+            CompletableFuture<Boolean> all = CompletableFuture.completedFuture(complete);
+            for (Command copy : news) {
+                CompletableFuture<Boolean> done = new CompletableFuture<>();
+                proposals.propose(copy, outcome -> done.complete(outcome.isDone()));
+                all = all.thenCombine(done, Boolean::logicalAnd);
+            }
+            return all;
+        }
+
+        /** Said once, not every second. */
+        private void failed(String why) {
+            asked = true;
+            if (!why.equals(lastTrouble)) {
+                lastTrouble = why;
+                log.warn("settings of topics and consumer groups were not copied from={} reason={}", address, why);
+            }
+        }
+    }
+}

@@ -1,0 +1,116 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.Leadership.View;
+import io.argosy.broker.leader.core.Timers;
+import io.argosy.broker.leader.session.ProducerQuestions;
+import io.argosy.proto.v1.ClientReport;
+import io.argosy.proto.v1.ClientReportAck;
+import io.argosy.proto.v1.ProducerQuestion;
+import io.argosy.raft.ReplicaId;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gets questions for the producers that are connected here from the leader, which may be this replica: once a second,
+ * and at once again while there are some. On the thread of the timers.
+ */
+final class AskedProducers {
+
+    private static final Logger log = LoggerFactory.getLogger(AskedProducers.class);
+
+    private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final Leadership leadership;
+    private final ProducerQuestions questions;
+    private final Function<ReplicaId, RelayLink> links;
+    private final Timers timers;
+
+    /** Whose questions these were. */
+    private View askedFor = View.NONE;
+
+    private List<Long> asked = List.of();
+    /** For leaders that number their questions one after the other. */
+    private long heardQuestion;
+
+    private volatile boolean stopped;
+
+    AskedProducers(
+            Leadership leadership, ProducerQuestions questions, Function<ReplicaId, RelayLink> links, Timers timers) {
+        this.leadership = leadership;
+        this.questions = questions;
+        this.links = links;
+        this.timers = timers;
+    }
+
+    void start() {
+        timers.schedule(PERIOD_NANOS, this::next);
+    }
+
+    void stop() {
+        stopped = true;
+    }
+
+    private void next() {
+        if (stopped) {
+            return;
+        }
+        View view = leadership.view();
+        if (!view.equals(askedFor)) {
+            askedFor = view;
+            asked = List.of();
+            heardQuestion = 0;
+        }
+        Set<String> topics = questions.topics();
+        if (view.leader().isEmpty() || (topics.isEmpty() && asked.isEmpty())) {
+            timers.schedule(PERIOD_NANOS, this::next);
+            return;
+        }
+        ClientReport report = ClientReport.newBuilder()
+                .setHeardQuestion(heardQuestion)
+                .setTellsAsked(true)
+                .addAllProducerTopics(topics)
+                .addAllProducers(questions.producers(topics))
+                .addAllAsked(asked)
+                .build();
+        ReplicaId leader = view.leader().get();
+        CompletableFuture<ClientReportAck> unused = CompletableFuture.completedFuture(report)
+                .thenCompose(
+                        told -> view.self() ? here(told) : links.apply(leader).report(told))
+                .whenComplete((ack, failure) -> timers.schedule(0, () -> answered(ack, failure)));
+    }
+
+    private CompletableFuture<ClientReportAck> here(ClientReport report) {
+        CompletableFuture<ClientReportAck> answer = new CompletableFuture<>();
+        questions.next(
+                report,
+                next -> answer.complete(
+                        ClientReportAck.newBuilder().addAllQuestions(next).build()));
+        return answer;
+    }
+
+    private void answered(@Nullable ClientReportAck ack, @Nullable Throwable failure) {
+        if (ack == null || ack.getNotLeader()) {
+            log.debug("could not fetch transaction status checks leader={}", askedFor.leader(), failure);
+            timers.schedule(PERIOD_NANOS, this::next); // It tells again what was asked.
+            return;
+        }
+        asked = List.of();
+        List<ProducerQuestion> due = ack.getQuestionsList();
+        if (due.isEmpty()) {
+            timers.schedule(PERIOD_NANOS, this::next);
+            return;
+        }
+        heardQuestion = due.get(due.size() - 1).getNumber();
+        questions.ask(due, written -> {
+            asked = written;
+            timers.schedule(written.isEmpty() ? PERIOD_NANOS : 0, this::next);
+        });
+    }
+}

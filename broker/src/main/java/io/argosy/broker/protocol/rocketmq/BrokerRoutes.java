@@ -1,0 +1,78 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.Leadership.View;
+import io.argosy.broker.state.command.Stage;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.topic.Topics;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.raft.ReplicaId;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.route.RouteSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/**
+ * Routes as a broker knows them: its own group, its own topics as applied here.
+ *
+ * @param replicas all of the group by ascending id, as clients reach them; asked at each call
+ */
+public record BrokerRoutes(
+        String groupName,
+        Supplier<Optional<UUID>> groupUuid,
+        Leadership leadership,
+        Supplier<List<Replica>> replicas,
+        Topics topics,
+        Topics.AutoCreate autoCreate,
+        FeatureLevel features)
+        implements RouteSource {
+
+    @Override
+    public List<Group> groups() {
+        View view = leadership.view();
+        return List.of(new Group(
+                groupName,
+                groupUuid.get(),
+                view.term(),
+                view.leader().map(ReplicaId::value),
+                replicas.get(),
+                autoCreate.enabled() ? Optional.of(autoCreate.queueCount()) : Optional.empty(),
+                isLeaving()));
+    }
+
+    @Override
+    public boolean isLeaving() {
+        return topics.stage() != Stage.SERVING;
+    }
+
+    @Override
+    public int batchVersion(String group) {
+        if (!group.equals(groupName)) {
+            return 0;
+        }
+        return features.isOn(Feature.BATCH_VERSION_2) ? CompactBatch.VERSION_2 : CompactBatch.VERSION;
+    }
+
+    @Override
+    public boolean isFifo(String topic) {
+        return topics.topic(topic).filter(TopicView::isFifo).isPresent();
+    }
+
+    @Override
+    public List<Place> places(String topic) {
+        return topics.topic(topic)
+                .map(view -> List.of(new Place(
+                        groups().get(0),
+                        view.queueCount(),
+                        view.isFifo()
+                                ? List.of(MessageType.FIFO)
+                                : List.of(MessageType.NORMAL, MessageType.DELAY, MessageType.TRANSACTION),
+                        Place.permission(
+                                view.permission().mayRead(), view.permission().mayWrite()))))
+                .orElse(List.of());
+    }
+}

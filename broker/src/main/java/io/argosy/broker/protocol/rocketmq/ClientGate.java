@@ -1,0 +1,56 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.broker.leader.access.ClientRights;
+import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.leader.quota.UserQuotas;
+import io.argosy.proto.v2.Status;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.session.ClientKey;
+import io.argosy.server.session.SessionGate;
+import io.argosy.wire.access.Identity;
+import io.argosy.wire.access.Quota;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.protocol.Statuses;
+import java.util.Optional;
+
+/** What a client may do by its rights, on a connection that counts among those of its user. */
+record ClientGate(ClientRights rights, UserQuotas quotas, NewClients newClients) implements SessionGate {
+
+    @Override
+    public Identity identify(ClientHeaders headers) {
+        return rights.identify(headers);
+    }
+
+    @Override
+    public boolean isStranger(ClientHeaders headers) {
+        return rights.stranger(identify(headers)).isPresent();
+    }
+
+    @Override
+    public Optional<Status> problem(ClientHeaders headers, ClientConnection connection, Claim claim) {
+        return rights.problem(headers, connection.address(), claim)
+                .or(() -> newClients
+                        .problem(ClientKey.of(identify(headers), headers.clientId()), connection, headers.passedOn())
+                        .map(refusal -> Statuses.of(refusal.code(), refusal.text())));
+    }
+
+    @Override
+    public Optional<Status> routeProblem(ClientHeaders headers, ClientConnection connection, String topic) {
+        return rights.routeProblem(headers, connection.address(), topic);
+    }
+
+    @Override
+    public Optional<Status> connectionProblem(ClientHeaders headers, ClientConnection connection) {
+        return quotas.of(() -> identify(headers))
+                .filter(quota -> !quota.admits(connection))
+                .map(quota -> {
+                    Refusal refusal = quota.refuse(Quota.CONNECTIONS);
+                    return Statuses.of(refusal.code(), refusal.text());
+                });
+    }
+
+    @Override
+    public boolean ignoresKeys() {
+        return rights.ignoresKeys();
+    }
+}

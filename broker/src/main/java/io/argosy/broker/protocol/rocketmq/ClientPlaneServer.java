@@ -1,0 +1,319 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.broker.leader.access.ClientRights;
+import io.argosy.broker.leader.core.ClientCall;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.Timers;
+import io.argosy.broker.leader.quota.UserQuotas;
+import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.leader.session.ProducerQuestions;
+import io.argosy.proto.v1.CallsGrpc;
+import io.argosy.proto.v1.ClassicGrpc;
+import io.argosy.proto.v2.Status;
+import io.argosy.raft.ReplicaId;
+import io.argosy.server.forwarding.OnwardCalls;
+import io.argosy.server.listener.Arrivals;
+import io.argosy.server.listener.ClientLimits;
+import io.argosy.server.listener.ClientPort;
+import io.argosy.server.listener.SecondProtocol;
+import io.argosy.server.listener.ServerTls;
+import io.argosy.server.remoting.AllProducers;
+import io.argosy.server.remoting.ClassicClients;
+import io.argosy.server.remoting.HostResolver;
+import io.argosy.server.remoting.MessageFinder;
+import io.argosy.server.remoting.ProducerGate;
+import io.argosy.server.remoting.QueueEnds;
+import io.argosy.server.remoting.Tickets;
+import io.argosy.server.remoting.TopicNumbers;
+import io.argosy.server.rocketmq.Admission;
+import io.argosy.server.rocketmq.ClientPlane;
+import io.argosy.server.rocketmq.LocalCalls;
+import io.argosy.server.session.Later;
+import io.argosy.server.session.ProducerStreams;
+import io.argosy.server.session.RefusedClients;
+import io.argosy.server.session.SettingsAnswer;
+import io.argosy.server.session.TelemetryStreams;
+import io.argosy.wire.access.Identity;
+import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.FieldLimit;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.protocol.ClientMethod;
+import io.argosy.wire.protocol.Statuses;
+import io.argosy.wire.route.ClusterView;
+import io.argosy.wire.route.RouteEncoder;
+import io.argosy.wire.route.RouteSource;
+import io.grpc.Server;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+
+/**
+ * Everything a broker does for official clients, wired: put {@link #relayService} on the guarded peer port, then
+ * {@link #start}.
+ */
+public final class ClientPlaneServer implements AutoCloseable {
+
+    /** Largest frame between replicas: the largest request and what the relay puts around it. */
+    public static final int RELAY_FRAME_BYTES_MAX = 8 << 20;
+
+    private final Router router;
+    private final OnwardCalls onward;
+    private final PassedProducers passed;
+    private final RelayService relayService;
+    private final SightingReports reports;
+    private final AskedProducers askedProducers;
+    private final ClientListener listener;
+    private final TelemetryStreams telemetry;
+    private final ProducerQuestions questions;
+    private final Map<ReplicaId, RelayLink> links = new ConcurrentHashMap<>();
+    private final Function<ReplicaId, Optional<InetSocketAddress>> peers;
+    private final PeerProver prover;
+
+    /**
+     * @param listen client port
+     * @param leaderCalls by bare method name, for instance {@code SendMessage}; the others are refused as UNSUPPORTED
+     * @param namespaces of clients that are kept apart, from any thread
+     * @param quotas for the connections of users; the leader's calls keep to the others
+     * @param peers peer ports of the other replicas, as seen from here
+     * @param prover proves the cluster secret to them
+     * @param othersMayLead whether the other replicas are enough to elect a leader
+     * @param classic for clients of the remoting protocol; empty if they are not taken
+     * @param moreServices further services of the client port
+     */
+    public record Parts(
+            InetSocketAddress listen,
+            ServerTls tls,
+            Leadership leadership,
+            RouteSource routes,
+            Map<String, ClientCall> leaderCalls,
+            ClientRegistry clients,
+            ClientRights rights,
+            Supplier<Namespaces> namespaces,
+            UserQuotas quotas,
+            SettingsAnswer settings,
+            Function<ReplicaId, Optional<InetSocketAddress>> peers,
+            PeerProver prover,
+            RelayLimits limits,
+            ClientLimits clientLimits,
+            Timers timers,
+            InstantSource clock,
+            CatchUp catchUp,
+            BooleanSupplier othersMayLead,
+            Optional<Classic> classic,
+            List<StreamService> moreServices) {
+        public Parts {
+            leaderCalls = Map.copyOf(leaderCalls);
+            moreServices = List.copyOf(moreServices);
+        }
+    }
+
+    /**
+     * What classic clients ask beside the calls of official ones.
+     *
+     * @param closed why they are not taken yet; empty if they are
+     */
+    public record Classic(
+            ReplicaId self,
+            QueueEnds ends,
+            Tickets tickets,
+            TopicNumbers topicNumbers,
+            MessageFinder finder,
+            ToIntFunction<String> attempts,
+            Supplier<ServerServiceDefinition> operators,
+            Supplier<Optional<String>> closed,
+            ProducerGate producerGate) {}
+
+    public ClientPlaneServer(Parts parts) {
+        Timers timers = parts.timers();
+        peers = parts.peers();
+        prover = parts.prover();
+        Later later = (delay, action) -> timers.schedule(delay.toNanos(), action);
+        RefusedClients refused = new RefusedClients(
+                new RefusalReports(() -> connected(parts.routes(), parts.peers()), this::link, timers), later);
+        NewClients newClients = new NewClients(parts.clients());
+        telemetry = new TelemetryStreams(
+                parts.settings(),
+                parts.clients(),
+                new ClientGate(parts.rights(), parts.quotas(), newClients),
+                parts.namespaces(),
+                refused,
+                later);
+        LocalCalls localCalls = new LocalCalls(new RouteEncoder(parts.routes()), telemetry);
+        router = new Router(parts, localCalls, newClients, this::link);
+        reports = new SightingReports(
+                parts.leadership(),
+                parts.clients(),
+                this::link,
+                () -> connected(parts.routes(), parts.peers()),
+                timers);
+        onward = new OnwardCalls(parts.tls(), timers::nanoTime);
+        passed = new PassedProducers(parts.clock());
+        ClientPlane calls = new ClientPlane(
+                (method, headers) -> admit(parts, method, headers),
+                parts.namespaces(),
+                parts.clock(),
+                timers::nanoTime);
+        ServerServiceDefinition messaging = calls.official(
+                new RelayedTransactionEnds(new OtherGroupsCalls(parts.routes(), onward, passed, router)), telemetry);
+        ServerServiceDefinition own = calls.service(new CallsGrpc.CallsImplBase() {}, router);
+        ClusterView cluster = new ClusterView(parts.routes());
+        Optional<ClassicClients> classic = parts.classic()
+                .map(their -> new ClassicClients(
+                        new ClassicClients.Parts(
+                                their.self().value(),
+                                List.of(messaging, own, calls.service(new ClassicGrpc.ClassicImplBase() {}, router)),
+                                parts.routes(),
+                                parts.namespaces(),
+                                parts.rights(),
+                                their.ends(),
+                                their.tickets(),
+                                their.finder(),
+                                their.attempts(),
+                                their.operators(),
+                                their.closed(),
+                                parts.clock(),
+                                their.topicNumbers(),
+                                HostResolver.SYSTEM),
+                        their.producerGate()));
+        questions = new ProducerQuestions(
+                classic.<ProducerStreams>map(clients -> new AllProducers(telemetry, clients))
+                        .orElse(telemetry),
+                timers);
+        relayService = new RelayService(parts, refused, questions);
+        askedProducers = new AskedProducers(parts.leadership(), questions, this::link, timers);
+        listener = new ClientListener(
+                parts.listen(),
+                address -> server(
+                        address, parts, classic.map(SecondProtocol.class::cast), List.of(messaging, own), cluster),
+                parts.leadership(),
+                parts.catchUp(),
+                parts.othersMayLead(),
+                () -> {
+                    router.portClosed();
+                    telemetry.completeAll();
+                    parts.moreServices().forEach(StreamService::endStreams);
+                },
+                timers);
+    }
+
+    private static Admission admit(Parts parts, ClientMethod method, ClientHeaders headers) {
+        ClientRights rights = parts.rights();
+        Identity identity = parts.classic().isPresent() && RelayedTransactionEnds.isRelayed(method, headers)
+                ? rights.identifyRelayed(headers)
+                : rights.identify(headers);
+        Optional<Status> rejection = rights.stranger(identity).map(why -> Statuses.of(why.code(), why.text()));
+        return new Admission(identity, rejection.isPresent(), rejection);
+    }
+
+    private static Server server(
+            InetSocketAddress address,
+            Parts parts,
+            Optional<SecondProtocol> classic,
+            List<ServerServiceDefinition> calls,
+            ClusterView cluster) {
+        StreamGuard guard = new StreamGuard(parts.rights());
+        NettyServerBuilder builder = ClientPort.builder(address, parts.tls(), parts.clientLimits(), classic)
+                .intercept(new Arrivals(parts.clock()))
+                .addServices(calls)
+                .addService(ClientPort.withSmallRequests(cluster));
+        parts.moreServices()
+                .forEach(service -> builder.addService(
+                        ServerInterceptors.intercept(FieldLimit.applyTo(service.definition()), guard)));
+        return builder.build();
+    }
+
+    /** With a leader, as it sees them. */
+    private static List<ReplicaId> connected(
+            RouteSource routes, Function<ReplicaId, Optional<InetSocketAddress>> peers) {
+        return routes.ownGroups().stream()
+                .flatMap(group -> group.replicas().stream())
+                .filter(RouteSource.Replica::connected)
+                .map(replica -> new ReplicaId(replica.id()))
+                .filter(id -> peers.apply(id).isPresent())
+                .toList();
+    }
+
+    public PassedProducers passedProducers() {
+        return passed;
+    }
+
+    private RelayLink link(ReplicaId id) {
+        return links.computeIfAbsent(id, this::connect);
+    }
+
+    /** With the first call to the peer: a channel connects when it is used. */
+    private RelayLink connect(ReplicaId id) {
+        InetSocketAddress address =
+                peers.apply(id).orElseThrow(() -> new IllegalStateException("no peer address for replica " + id));
+        return new RelayLink(prover.connect(address, RELAY_FRAME_BYTES_MAX), prover);
+    }
+
+    /** For the peer port, which must be under guard and take {@link #RELAY_FRAME_BYTES_MAX}. */
+    public ServerServiceDefinition relayService() {
+        return relayService.definition();
+    }
+
+    /** The streams to clients, for commands to them. */
+    public TelemetryStreams telemetry() {
+        return telemetry;
+    }
+
+    /** What the leader wants to know of producers. */
+    public ProducerQuestions questions() {
+        return questions;
+    }
+
+    /** @throws IOException if the client port cannot be had */
+    public void start() throws IOException {
+        listener.start();
+        reports.start();
+        askedProducers.start();
+    }
+
+    /** The port that was bound, also if the setting is 0. */
+    public int port() {
+        return listener.port();
+    }
+
+    /** Whether clients can connect now. */
+    public boolean isOpen() {
+        return listener.isOpen();
+    }
+
+    /** Bytes of calls that wait for a leader; for metrics. */
+    public long heldBytes() {
+        return router.heldBytes().taken();
+    }
+
+    /** First step of an orderly stop: the port closes, calls under way may finish. */
+    public void closeListener() {
+        listener.close();
+    }
+
+    /** Second step: waits for the calls under way, not longer than the patience. */
+    public void awaitDrained(Duration patience) throws InterruptedException {
+        listener.awaitDrained(patience);
+    }
+
+    @Override
+    public void close() {
+        reports.stop();
+        askedProducers.stop();
+        listener.closeNow();
+        links.values().forEach(RelayLink::close);
+        onward.close();
+    }
+}

@@ -1,0 +1,47 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.proto.v1.PassedProducer;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The last producers whose sends this replica has passed on, because its broker group is leaving. Some clients never
+ * take a new route, and fail once the group is gone. Thread-safe: sends come on all event loops.
+ */
+public final class PassedProducers {
+
+    private static final int PRODUCERS_MAX = 100;
+    private static final long LATELY_MILLIS = Duration.ofMinutes(5).toMillis();
+
+    private final InstantSource clock;
+
+    /** When each sent last, the oldest first. */
+    private final Map<String, Long> lastMillis = new LinkedHashMap<>();
+
+    PassedProducers(InstantSource clock) {
+        this.clock = clock;
+    }
+
+    synchronized void passed(String clientId) {
+        lastMillis.remove(clientId);
+        lastMillis.put(clientId, clock.millis());
+        if (lastMillis.size() > PRODUCERS_MAX) {
+            lastMillis.remove(lastMillis.keySet().iterator().next());
+        }
+    }
+
+    /** Those that have sent lately, and not before that time. */
+    public synchronized List<PassedProducer> since(long millis) {
+        long nowMillis = clock.millis();
+        return lastMillis.entrySet().stream()
+                .filter(last -> last.getValue() >= Math.max(millis, nowMillis - LATELY_MILLIS))
+                .map(last -> PassedProducer.newBuilder()
+                        .setClientId(last.getKey())
+                        .setAgeMillis(Math.max(0, nowMillis - last.getValue()))
+                        .build())
+                .toList();
+    }
+}

@@ -1,0 +1,48 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.broker.leader.core.Timers;
+import io.argosy.proto.v1.ClientReport;
+import io.argosy.proto.v1.RefusedClient;
+import io.argosy.proto.v2.Status;
+import io.argosy.raft.ReplicaId;
+import io.argosy.server.session.ClientKey;
+import io.argosy.server.session.RefusedClients;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Tells the other replicas which client was refused here, before the client hears it: it may ask one of them why. */
+record RefusalReports(Supplier<List<ReplicaId>> others, Function<ReplicaId, RelayLink> links, Timers timers)
+        implements RefusedClients.Others {
+
+    private static final Logger log = LoggerFactory.getLogger(RefusalReports.class);
+
+    /** Clients wait for three seconds and more. */
+    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    @Override
+    public void tell(String client, Status why, Runnable told) {
+        ClientReport report = ClientReport.newBuilder()
+                .setTellsAsked(true)
+                .setTellsUsers(true)
+                .addRefused(RefusedClient.newBuilder()
+                        .setClientId(ClientKey.clientId(client))
+                        .setUser(ClientKey.user(client))
+                        .setCode(why.getCodeValue())
+                        .setReason(why.getMessage()))
+                .build();
+        CompletableFuture<?>[] answers = others.get().stream()
+                .map(replica -> links.apply(replica).report(report).exceptionally(failure -> {
+                    log.debug("could not notify a replica that a client was rejected replica={}", replica, failure);
+                    return null;
+                }))
+                .toArray(CompletableFuture<?>[]::new);
+        CompletableFuture<Void> all = CompletableFuture.allOf(answers);
+        var unused = all.thenRun(told);
+        timers.schedule(PATIENCE_NANOS, () -> all.complete(null));
+    }
+}

@@ -1,0 +1,103 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Combines the frames that one end of a relay stream writes during one event-loop turn into one gRPC message, in order.
+ * No frame waits for a timer. Frames are written one by one until the other end has announced that it reads batches.
+ *
+ * <p>The caller of every method must hold the lock.
+ */
+final class RelayBatcher<F extends MessageLite> {
+
+    /** The maximum size of the frames in one batch. A larger frame is sent alone. */
+    static final int BATCH_BYTES_MAX = 64 << 10;
+
+    private final Object lock;
+    private final Supplier<Executor> flushers;
+    private final Function<List<ByteString>, F> envelope;
+    private final Consumer<F> stream;
+
+    private final List<F> pending = new ArrayList<>();
+    private int pendingBytes;
+    private boolean enabled;
+    private boolean flushScheduled;
+
+    /**
+     * @param flushers returns the executor for a flush that the calling thread schedules
+     * @param envelope creates the frame that carries the serialized frames
+     * @param stream writes a gRPC message; called with the lock held
+     */
+    RelayBatcher(Object lock, Supplier<Executor> flushers, Function<List<ByteString>, F> envelope, Consumer<F> stream) {
+        this.lock = lock;
+        this.flushers = flushers;
+        this.envelope = envelope;
+        this.stream = stream;
+    }
+
+    /** Records that the other end reads batches. */
+    void enable() {
+        enabled = true;
+    }
+
+    void write(F frame) {
+        int bytes = frame.getSerializedSize();
+        if (pendingBytes + bytes > BATCH_BYTES_MAX) {
+            flush();
+        }
+        pending.add(frame);
+        pendingBytes += bytes;
+        if (!enabled || pendingBytes >= BATCH_BYTES_MAX) {
+            flush();
+        } else if (!flushScheduled) {
+            flushScheduled = true;
+            try {
+                flushers.get().execute(this::scheduledFlush);
+            } catch (RejectedExecutionException stopping) {
+                scheduledFlush();
+            }
+        }
+    }
+
+    private void scheduledFlush() {
+        synchronized (lock) {
+            flushScheduled = false;
+            flush();
+        }
+    }
+
+    private void flush() {
+        if (pending.isEmpty()) {
+            return;
+        }
+        F message = pending.size() == 1
+                ? pending.get(0)
+                : envelope.apply(pending.stream().map(MessageLite::toByteString).toList());
+        pending.clear();
+        pendingBytes = 0;
+        stream.accept(message);
+    }
+
+    /** Parses one frame of a batch. The result is a copy, so that a long poll does not keep its batch in memory. */
+    static <F> F unpack(ByteString frame, Parser<F> parser) {
+        try {
+            return parser.parseFrom(frame);
+        } catch (InvalidProtocolBufferException e) {
+            throw Status.INTERNAL
+                    .withDescription("a batch of relayed frames is not valid protobuf")
+                    .withCause(e)
+                    .asRuntimeException();
+        }
+    }
+}

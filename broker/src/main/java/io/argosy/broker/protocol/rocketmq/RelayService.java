@@ -1,0 +1,477 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.leader.core.ClientCall;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.leader.core.Steps;
+import io.argosy.broker.leader.core.Timers;
+import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.leader.session.ProducerQuestions;
+import io.argosy.proto.v1.ClientReport;
+import io.argosy.proto.v1.ClientReportAck;
+import io.argosy.proto.v1.RefusedClient;
+import io.argosy.proto.v1.RelayGrpc;
+import io.argosy.proto.v1.RelayRequest;
+import io.argosy.proto.v1.RelayResponse;
+import io.argosy.proto.v2.Code;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.listener.ClientLimits;
+import io.argosy.server.session.ClientKey;
+import io.argosy.server.session.RefusedClients;
+import io.argosy.wire.access.Identity;
+import io.argosy.wire.grpc.EventLoops;
+import io.argosy.wire.grpc.Rebinding;
+import io.argosy.wire.protocol.ClientMethod;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The leader's side of relay streams, on the peer port, which the cluster secret protects. A call that comes this way
+ * never goes on to another replica.
+ *
+ * <p>Others hear of a new leader before it serves: it must first apply an entry of its own term. What they relay in
+ * that moment waits here, in its order, instead of going back and forth.
+ *
+ * <p>Requests and answers count among those of clients. A long answer does so until the client has read it: the replica
+ * that passes it on tells, and so holds no more of such answers than the leader may.
+ */
+final class RelayService extends RelayGrpc.RelayImplBase {
+
+    private static final Logger log = LoggerFactory.getLogger(RelayService.class);
+
+    /** After this the replica that relayed the call must decide again. */
+    private static final long ARRIVING_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** What a call costs beside its request. */
+    private static final int OVERHEAD_BYTES = 512;
+
+    private final ClientPlaneServer.Parts parts;
+    private final RefusedClients refused;
+    private final ProducerQuestions questions;
+    private final Leadership leadership;
+    private final ClientRegistry clients;
+    private final Timers timers;
+    private final ClientLimits limits;
+    private final Set<Incoming> streams = ConcurrentHashMap.newKeySet();
+
+    RelayService(ClientPlaneServer.Parts parts, RefusedClients refused, ProducerQuestions questions) {
+        this.parts = parts;
+        this.refused = refused;
+        this.questions = questions;
+        this.leadership = parts.leadership();
+        this.clients = parts.clients();
+        this.timers = parts.timers();
+        this.limits = parts.clientLimits();
+        leadership.onChange(() -> timers.schedule(0, this::drainAll));
+    }
+
+    private void drainAll() {
+        streams.forEach(Incoming::drain);
+    }
+
+    ServerServiceDefinition definition() {
+        return Rebinding.aliasing(bindService());
+    }
+
+    @Override
+    public void reportClients(ClientReport report, StreamObserver<ClientReportAck> answer) {
+        report.getRefusedList().forEach(this::learn);
+        boolean leading = leadership.view().self();
+        if (leading) {
+            clients.merge(report);
+        }
+        ClientReportAck.Builder ack = ClientReportAck.newBuilder().setNotLeader(!leading);
+        if (leading && (report.getProducerTopicsCount() > 0 || report.getAskedCount() > 0 || !report.getTellsAsked())) {
+            // Without this an answer that comes too late would throw on the thread that looks up questions.
+            ((ServerCallStreamObserver<ClientReportAck>) answer).setOnCancelHandler(() -> {});
+            questions.next(report, next -> answer(answer, ack.addAllQuestions(next)));
+        } else {
+            answer(answer, ack);
+        }
+    }
+
+    private void learn(RefusedClient client) {
+        refused.learn(
+                ClientKey.of(client.getUser(), client.getClientId()),
+                io.argosy.proto.v2.Status.newBuilder()
+                        .setCodeValue(client.getCode())
+                        .setMessage(client.getReason())
+                        .build());
+    }
+
+    private static void answer(StreamObserver<ClientReportAck> answer, ClientReportAck.Builder ack) {
+        answer.onNext(ack.build());
+        answer.onCompleted();
+    }
+
+    @Override
+    public StreamObserver<RelayRequest> forward(StreamObserver<RelayResponse> answers) {
+        ServerCallStreamObserver<RelayResponse> responses = (ServerCallStreamObserver<RelayResponse>) answers;
+        Incoming incoming = new Incoming(responses);
+        streams.add(incoming);
+        responses.setOnCancelHandler(incoming::abandonAll);
+        return incoming;
+    }
+
+    private final class Incoming implements StreamObserver<RelayRequest> {
+
+        private final ServerCallStreamObserver<RelayResponse> responses;
+        private final Steps steps = new Steps(this, this::nextStep);
+        // Guarded by this, as are all writes.
+        private final RelayBatcher<RelayResponse> batcher;
+        private final Map<Long, RelaySink> open = new HashMap<>();
+        /** In order of arrival: for {@link #drain} to hand on, or for this replica to serve. */
+        private final ArrayDeque<Arrived> arrived = new ArrayDeque<>();
+        /** The calls whose long responses clients have not read. */
+        private final Map<Long, RelaySink> unread = new HashMap<>();
+
+        private final Set<String> callers = new HashSet<>(2);
+        private boolean timed;
+        private boolean ended;
+
+        /** The last call that named its caller, without its request. Only {@link #receive} uses it. */
+        private RelayRequest named = RelayRequest.getDefaultInstance();
+
+        private record Arrived(RelayRequest request, RelayRequest caller, RelaySink sink, long atNanos) {}
+
+        Incoming(ServerCallStreamObserver<RelayResponse> responses) {
+            this.responses = responses;
+            // gRPC would pass each write to this event loop anyway, so the flush adds no change of thread.
+            Executor loop = EventLoops.current().orElse(Runnable::run);
+            this.batcher = new RelayBatcher<>(
+                    this,
+                    () -> loop,
+                    frames -> RelayResponse.newBuilder().addAllBatch(frames).build(),
+                    this::send);
+        }
+
+        private synchronized void send(RelayResponse message) {
+            if (!ended) {
+                responses.onNext(message);
+            }
+        }
+
+        @Override
+        public void onNext(RelayRequest message) {
+            if (message.getBatchCount() == 0) {
+                receive(message);
+            }
+            for (ByteString frame : message.getBatchList()) {
+                receive(RelayBatcher.unpack(frame, RelayRequest.parser()));
+            }
+        }
+
+        private void receive(RelayRequest request) {
+            if (request.getCancel()) {
+                remove(request.getCallId()).ifPresent(RelaySink::abandon);
+                read(request.getCallId()).ifPresent(RelaySink::giveBackAnswer);
+                return;
+            }
+            if (!request.getSameCaller()) {
+                named = request.toBuilder().clearRequest().build();
+            }
+            int sizeBytes = request.getRequest().size() + OVERHEAD_BYTES;
+            boolean room = limits.requests().of(named.getUser()).take(sizeBytes);
+            RelaySink sink = new RelaySink(this, request, named.getUser(), room ? sizeBytes : 0);
+            synchronized (this) {
+                if (ended) {
+                    sink.giveBackRequest();
+                    return;
+                }
+                if (request.getReadsBatches()) {
+                    batcher.enable();
+                }
+                open.put(request.getCallId(), sink);
+                arrived.add(new Arrived(request, named, sink, timers.nanoTime()));
+            }
+            drain();
+        }
+
+        /** Hands on what can be handed on now, in order. */
+        void drain() {
+            steps.take();
+        }
+
+        private Optional<Runnable> nextStep() {
+            Arrived first = arrived.peek();
+            if (first == null || ended || mayServeSoon(first)) {
+                return Optional.empty();
+            }
+            arrived.remove();
+            return Optional.of(() -> handle(first.request, first.caller, first.sink));
+        }
+
+        /** The replica that relays here takes this one for the leader, and this one knows of no other. */
+        private boolean mayServeSoon(Arrived first) {
+            long leftNanos = first.atNanos + ARRIVING_NANOS_MAX - timers.nanoTime();
+            if (leadership.view().leader().isPresent() || leftNanos <= 0) {
+                return false;
+            }
+            if (!timed) {
+                timed = true;
+                timers.schedule(leftNanos, this::timeIsUp);
+            }
+            return true;
+        }
+
+        private void timeIsUp() {
+            synchronized (this) {
+                timed = false;
+            }
+            drain();
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            abandonAll();
+        }
+
+        @Override
+        public void onCompleted() {
+            abandonAll();
+            synchronized (this) {
+                if (!responses.isCancelled()) {
+                    responses.onCompleted();
+                }
+            }
+        }
+
+        private void handle(RelayRequest request, RelayRequest caller, RelaySink sink) {
+            if (!leadership.view().self()) {
+                sink.notLeader();
+                return;
+            }
+            ClientCall called = parts.leaderCalls().get(request.getMethod());
+            if (called == null) {
+                // The two replicas run different versions.
+                sink.fail(Status.UNIMPLEMENTED.withDescription("the leader does not know " + request.getMethod()));
+                return;
+            }
+            Identity identity = new Identity(caller.getUser(), caller.getUserProblem());
+            String client = ClientKey.of(identity, caller.getClientId());
+            if (!clients.touchAgain(client, this)) {
+                // The other replica may be of an earlier version, which passes on what anybody calls.
+                Optional<Refusal> stranger = parts.rights().stranger(identity);
+                if (stranger.isPresent()) {
+                    sink.refuse(stranger.get());
+                    return;
+                }
+                if (clients.touch(client, this)) {
+                    called(client);
+                }
+            }
+            if (sink.requestBytes == 0) {
+                sink.refuse(
+                        Code.TOO_MANY_REQUESTS,
+                        "the leader's memory for client requests is exhausted, nothing was done; try again");
+                return;
+            }
+            CallContext context = new CallContext(
+                    caller.getClientId(),
+                    identity,
+                    "",
+                    caller.getLanguage(),
+                    caller.getClientVersion(),
+                    caller.getNamespace(),
+                    caller.getUserAgent(),
+                    timers.nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.getDeadlineMillis()),
+                    TimeUnit.MILLISECONDS.toNanos(Integer.toUnsignedLong(request.getWaitedMillis())));
+            try {
+                called.answers().handle(context, request.getRequest(), sink);
+            } catch (RuntimeException e) {
+                log.error("leader request failed method={} clientId={}", request.getMethod(), caller.getClientId(), e);
+                sink.refuse(Code.INTERNAL_ERROR, "see the server's log");
+            }
+        }
+
+        /** A client is new on this stream, which ends with the connection that the client has to the other replica. */
+        private void called(String client) {
+            synchronized (this) {
+                if (!ended) {
+                    callers.add(client);
+                    return;
+                }
+            }
+            clients.ended(client, this);
+        }
+
+        private synchronized Optional<RelaySink> remove(long callId) {
+            return Optional.ofNullable(open.remove(callId));
+        }
+
+        private synchronized Optional<RelaySink> read(long callId) {
+            return Optional.ofNullable(unread.remove(callId));
+        }
+
+        /** @param last the call ends with this frame */
+        void write(RelaySink sink, RelayResponse.Builder frame, boolean last) {
+            synchronized (this) {
+                if (ended || open.get(sink.callId) != sink) {
+                    return;
+                }
+                if (last) {
+                    open.remove(sink.callId);
+                    if (sink.answersLong()) {
+                        frame.setTellWhenRead(true);
+                        unread.put(sink.callId, sink);
+                        limits.answers().of(sink.user).takeAnyway(sink.answerBytes);
+                    }
+                }
+                batcher.write(frame.setCallId(sink.callId)
+                        .setKeepsCaller(!sink.request.getSameCaller())
+                        .setReadsBatches(sink.request.getReadsBatches())
+                        .build());
+            }
+            if (last) {
+                sink.giveBackRequest();
+            }
+        }
+
+        private void abandonAll() {
+            List<RelaySink> abandoned;
+            List<String> gone;
+            List<RelaySink> notRead;
+            streams.remove(this);
+            synchronized (this) {
+                ended = true;
+                arrived.clear();
+                abandoned = new ArrayList<>(open.values());
+                open.clear();
+                gone = List.copyOf(callers);
+                callers.clear();
+                notRead = List.copyOf(unread.values());
+                unread.clear();
+            }
+            abandoned.forEach(RelaySink::abandon);
+            notRead.forEach(RelaySink::giveBackAnswer);
+            gone.forEach(client -> clients.ended(client, this));
+        }
+    }
+
+    /** Keeps one response back, so that the last one travels in one frame with the end of the call. */
+    private final class RelaySink implements ResponseSink {
+
+        private final Incoming incoming;
+        private final RelayRequest request;
+        private final String user;
+        private final long callId;
+        /** Taken of the memory for requests; 0 if there was no room. */
+        private final int requestBytes;
+
+        private final AtomicBoolean requestOver = new AtomicBoolean();
+        private volatile long answerBytes;
+        // Guarded by this.
+        private final List<Runnable> whenAbandoned = new ArrayList<>(1);
+        private Optional<ByteString> pending = Optional.empty();
+        private volatile boolean abandoned;
+
+        RelaySink(Incoming incoming, RelayRequest request, String user, int requestBytes) {
+            this.user = user;
+            this.incoming = incoming;
+            this.request = request;
+            this.callId = request.getCallId();
+            this.requestBytes = requestBytes;
+        }
+
+        void giveBackRequest() {
+            if (requestOver.compareAndSet(false, true)) {
+                limits.requests().of(user).giveBack(requestBytes);
+            }
+        }
+
+        void giveBackAnswer() {
+            limits.answers().of(user).giveBack(answerBytes);
+        }
+
+        boolean answersLong() {
+            return request.getTellsWhenRead() && answerBytes > ByteBudget.SMALL_BYTES_MAX;
+        }
+
+        @Override
+        public synchronized void next(ByteString response) {
+            pending.ifPresent(
+                    earlier -> incoming.write(this, RelayResponse.newBuilder().setResponse(earlier), false));
+            pending = Optional.of(response);
+            answerBytes += response.size();
+        }
+
+        @Override
+        public synchronized void complete() {
+            RelayResponse.Builder frame = RelayResponse.newBuilder().setCompleted(true);
+            pending.ifPresent(frame::setResponse);
+            incoming.write(this, frame, true);
+        }
+
+        @Override
+        public void notLeader() {
+            incoming.write(this, RelayResponse.newBuilder().setNotLeader(true), true);
+        }
+
+        @Override
+        public void outcomeUnknown() {
+            incoming.write(this, RelayResponse.newBuilder().setOutcomeUnknown(true), true);
+        }
+
+        void fail(Status status) {
+            RelayResponse.Builder frame =
+                    RelayResponse.newBuilder().setGrpcStatus(status.getCode().value());
+            if (status.getDescription() != null) {
+                frame.setGrpcMessage(status.getDescription());
+            }
+            incoming.write(this, frame, true);
+        }
+
+        @Override
+        public List<ByteString> refusal(io.argosy.proto.v2.Status status) {
+            return ClientMethod.named(request.getMethod())
+                    .orElseThrow()
+                    .refusal(status, request.getRequest(), parts.clock().instant());
+        }
+
+        @Override
+        public boolean cancelled() {
+            return abandoned;
+        }
+
+        @Override
+        public void onCancel(Runnable action) {
+            synchronized (whenAbandoned) {
+                if (!abandoned) {
+                    whenAbandoned.add(action);
+                    return;
+                }
+            }
+            action.run();
+        }
+
+        void abandon() {
+            giveBackRequest();
+            List<Runnable> actions;
+            synchronized (whenAbandoned) {
+                abandoned = true;
+                actions = List.copyOf(whenAbandoned);
+                whenAbandoned.clear();
+            }
+            actions.forEach(Runnable::run);
+        }
+    }
+}

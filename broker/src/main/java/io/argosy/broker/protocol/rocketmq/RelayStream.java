@@ -1,0 +1,304 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.leader.core.Timers;
+import io.argosy.broker.protocol.rocketmq.RoutedCall.Attempt;
+import io.argosy.proto.v1.RelayRequest;
+import io.argosy.proto.v1.RelayResponse;
+import io.argosy.raft.ReplicaId;
+import io.argosy.wire.grpc.EventLoops;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Calls of one client connection on their way to one leader, and the answers on their way back. */
+final class RelayStream extends ClientCall.Listener<RelayResponse> {
+
+    private static final Logger log = LoggerFactory.getLogger(RelayStream.class);
+
+    /** Messages, each a response or a batch of responses, that may arrive before the client has read earlier ones. */
+    private static final int ANSWERS_AHEAD = 8;
+
+    private final ReplicaId leader;
+    private final ClientLane lane;
+    private final RelayLink link;
+    private final Timers timers;
+
+    // Guarded by this, as is every use of the gRPC call.
+    private final Map<Long, Attempt> unanswered = new HashMap<>();
+    private final RelayBatcher<RelayRequest> requests = new RelayBatcher<>(
+            this,
+            () -> EventLoops.current().orElse(Runnable::run),
+            frames -> RelayRequest.newBuilder().addAllBatch(frames).build(),
+            this::write);
+    private long callIds;
+    private boolean ended;
+    private int answersOwed;
+    private boolean leaderKeepsCaller;
+    /** Of the last call that named its caller. */
+    private @Nullable CallContext named;
+
+    private volatile @Nullable ClientCall<RelayRequest, RelayResponse> call;
+    private @Nullable CompletableFuture<Void> proof;
+
+    RelayStream(ReplicaId leader, ClientLane lane, RelayLink link, Timers timers) {
+        this.leader = leader;
+        this.lane = lane;
+        this.link = link;
+        this.timers = timers;
+    }
+
+    ReplicaId leader() {
+        return leader;
+    }
+
+    void open() {
+        CompletableFuture<Void> proving = link.proved();
+        synchronized (this) {
+            proof = proving;
+        }
+        CompletableFuture<Void> unused = proving.whenComplete((nothing, failure) -> {
+            if (failure == null) {
+                start();
+            } else {
+                end(Status.fromThrowable(failure), false);
+            }
+        });
+    }
+
+    private void start() {
+        ClientCall<RelayRequest, RelayResponse> started = link.newStream();
+        started.start(this, new Metadata());
+        started.request(ANSWERS_AHEAD);
+        synchronized (this) {
+            if (ended) {
+                started.cancel("not needed any more", null);
+                return;
+            }
+            // Only now: gRPC may not be asked about a call that has not started.
+            call = started;
+        }
+        lane.drain();
+    }
+
+    /** Whether a request would leave now; only then it is sent, so that what was not sent stays with the lane. */
+    boolean ready() {
+        ClientCall<RelayRequest, RelayResponse> started = call;
+        return started != null && started.isReady();
+    }
+
+    void send(Attempt attempt) {
+        RoutedCall routed = attempt.routed;
+        CallContext context = routed.context;
+        long nowNanos = timers.nanoTime();
+        long leftMillis = TimeUnit.NANOSECONDS.toMillis(context.deadlineNanos() - nowNanos);
+        long waitedMillis = TimeUnit.NANOSECONDS.toMillis(routed.waitedNanos(nowNanos));
+        RelayRequest.Builder request = RelayRequest.newBuilder()
+                .setMethod(routed.call.method().bareName())
+                .setDeadlineMillis((int) Math.max(0, Math.min(Integer.MAX_VALUE, leftMillis)))
+                .setWaitedMillis((int) Math.min(Integer.MAX_VALUE, waitedMillis))
+                .setTellsWhenRead(true)
+                .setRequest(routed.request());
+        synchronized (this) {
+            if (!ended && call != null && !attempt.abandoned) {
+                long callId = ++callIds;
+                unanswered.put(callId, attempt);
+                requests.write(withCaller(request, context).setCallId(callId).build());
+                return;
+            }
+        }
+        lane.bounced(attempt, false);
+    }
+
+    /** Most connections have one client: it is named once, and not with each call. */
+    private synchronized RelayRequest.Builder withCaller(RelayRequest.Builder request, CallContext context) {
+        if (leaderKeepsCaller && named != null && named.hasCallerOf(context)) {
+            return request.setSameCaller(true);
+        }
+        named = context;
+        return request.setReadsBatches(true)
+                .setClientId(context.clientId())
+                .setLanguage(context.language())
+                .setClientVersion(context.clientVersion())
+                .setNamespace(context.namespace())
+                .setUserAgent(context.userAgent())
+                .setUser(context.identity().user())
+                .setUserProblem(context.identity().problem());
+    }
+
+    /** The client is gone: the leader need not go on. */
+    synchronized void cancel(Attempt attempt) {
+        for (Map.Entry<Long, Attempt> entry : unanswered.entrySet()) {
+            if (entry.getValue() == attempt) {
+                long callId = entry.getKey();
+                unanswered.remove(callId);
+                tellOver(callId);
+                break;
+            }
+        }
+    }
+
+    private synchronized void tellOver(long callId) {
+        requests.write(
+                RelayRequest.newBuilder().setCallId(callId).setCancel(true).build());
+    }
+
+    private synchronized void write(RelayRequest message) {
+        ClientCall<RelayRequest, RelayResponse> started = call;
+        if (!ended && started != null) {
+            started.sendMessage(message);
+        }
+    }
+
+    /** Ends the stream from this side; what it carried goes back to the lane. */
+    void close(String reason) {
+        ClientCall<RelayRequest, RelayResponse> started = call;
+        end(Status.CANCELLED.withDescription(reason), true);
+        if (started != null) {
+            synchronized (this) {
+                started.cancel(reason, null);
+            }
+        }
+    }
+
+    @Override
+    public void onReady() {
+        lane.drain();
+    }
+
+    @Override
+    public void onMessage(RelayResponse message) {
+        List<Attempt> unfinished = new ArrayList<>(1);
+        if (message.getBatchCount() == 0) {
+            receive(message, unfinished);
+        }
+        for (ByteString frame : message.getBatchList()) {
+            receive(RelayBatcher.unpack(frame, RelayResponse.parser()), unfinished);
+        }
+        for (Attempt attempt : unfinished) {
+            if (!attempt.routed.call.ready()) {
+                replenishWhenReady(attempt);
+                return;
+            }
+        }
+        replenish();
+    }
+
+    /** @param unfinished the attempts that have received a response in this message, and expect more */
+    private void receive(RelayResponse response, List<Attempt> unfinished) {
+        Attempt attempt = take(response);
+        unfinished.remove(attempt);
+        if (attempt == null) {
+            if (response.getTellWhenRead()) {
+                tellOver(response.getCallId());
+            }
+        } else if (response.getNotLeader() || response.getOutcomeUnknown()) {
+            lane.bounced(attempt, response.getOutcomeUnknown());
+        } else if (response.getGrpcStatus() != 0) {
+            if (lane.finish(attempt)) {
+                attempt.routed.call.fail(
+                        Status.fromCodeValue(response.getGrpcStatus()).withDescription(response.getGrpcMessage()));
+            }
+        } else {
+            pass(attempt, response);
+            if (!response.getCompleted()) {
+                unfinished.add(attempt);
+            }
+        }
+    }
+
+    @Override
+    public void onClose(Status status, Metadata trailers) {
+        end(status, status.getCode() != Status.Code.UNAUTHENTICATED);
+    }
+
+    /** The attempt that the response answers; null if it was given up. */
+    private synchronized @Nullable Attempt take(RelayResponse response) {
+        leaderKeepsCaller |= response.getKeepsCaller();
+        if (response.getReadsBatches()) {
+            requests.enable();
+        }
+        boolean last = response.getCompleted()
+                || response.getNotLeader()
+                || response.getOutcomeUnknown()
+                || response.getGrpcStatus() != 0;
+        return last ? unanswered.remove(response.getCallId()) : unanswered.get(response.getCallId());
+    }
+
+    private void pass(Attempt attempt, RelayResponse response) {
+        RoutedCall routed = attempt.routed;
+        if (!response.getResponse().isEmpty() && lane.beginAnswer(attempt)) {
+            routed.answer(response.getResponse());
+        }
+        if (response.getCompleted()) {
+            if (lane.finish(attempt)) {
+                routed.call.complete();
+            }
+            if (response.getTellWhenRead()) {
+                routed.call.onRead(() -> tellOver(response.getCallId()));
+            }
+            payOwed();
+        }
+    }
+
+    /** A client that doesn't read stops its own stream only, and nothing piles up here. */
+    private void replenishWhenReady(Attempt attempt) {
+        RoutedCall routed = attempt.routed;
+        synchronized (this) {
+            answersOwed++;
+        }
+        routed.call.onReady(this::payOwed);
+        routed.call.onCancel(this::payOwed);
+        if (routed.call.ready() || attempt.abandoned) {
+            payOwed();
+        }
+    }
+
+    private synchronized void payOwed() {
+        ClientCall<RelayRequest, RelayResponse> started = call;
+        int owed = answersOwed;
+        answersOwed = 0;
+        if (owed > 0 && started != null && !ended) {
+            started.request(owed);
+        }
+    }
+
+    private synchronized void replenish() {
+        ClientCall<RelayRequest, RelayResponse> started = call;
+        if (started != null && !ended) {
+            started.request(1);
+        }
+    }
+
+    private void end(Status status, boolean reachedLeader) {
+        List<Attempt> left;
+        CompletableFuture<Void> under;
+        synchronized (this) {
+            if (ended) {
+                return;
+            }
+            ended = true;
+            // In order of sending, so that the lane sees them as they arrived.
+            left = new ArrayList<>(unanswered.values());
+            unanswered.clear();
+            under = proof;
+        }
+        if (status.getCode() != Status.Code.CANCELLED) {
+            log.debug("relay stream ended leader={} unanswered={} status={}", leader, left.size(), status);
+            if (under != null) {
+                link.failed(under);
+            }
+        }
+        lane.streamEnded(this, left, reachedLeader);
+    }
+}

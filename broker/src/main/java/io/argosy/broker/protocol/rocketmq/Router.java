@@ -1,0 +1,147 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.broker.leader.core.ClientCall;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.leader.core.Timers;
+import io.argosy.broker.leader.quota.UserQuota;
+import io.argosy.broker.leader.quota.UserQuotas;
+import io.argosy.proto.v2.Code;
+import io.argosy.raft.ReplicaId;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.rocketmq.IncomingCall;
+import io.argosy.server.rocketmq.LocalCalls;
+import io.argosy.server.session.ClientKey;
+import io.argosy.wire.access.Identity;
+import io.argosy.wire.access.Quota;
+import io.argosy.wire.protocol.ClientMethod;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Takes every call of every client: answers what any replica can answer, brings the rest to the leader, wherever that
+ * is. Every method this broker does not serve is refused at once.
+ */
+final class Router implements Consumer<IncomingCall> {
+
+    private final ClientPlaneServer.Parts parts;
+    private final LocalCalls localCalls;
+    private final NewClients newClients;
+    private final Function<ReplicaId, RelayLink> links;
+    private final ByteBudget heldBytes;
+    private final ConcurrentHashMap<ClientConnection, ClientLane> lanes = new ConcurrentHashMap<>();
+
+    Router(
+            ClientPlaneServer.Parts parts,
+            LocalCalls localCalls,
+            NewClients newClients,
+            Function<ReplicaId, RelayLink> links) {
+        this.parts = parts;
+        this.localCalls = localCalls;
+        this.newClients = newClients;
+        this.links = links;
+        this.heldBytes = new ByteBudget(parts.limits().heldBytesMax(), 0);
+        leadership().onChange(() -> timers().schedule(0, this::drainAll));
+    }
+
+    @Override
+    public void accept(IncomingCall call) {
+        Identity identity = call.identity();
+        String client = ClientKey.of(identity, call.headers().clientId());
+        if (localCalls.answer(call)) {
+            noteConsumer(call, identity, client);
+            return;
+        }
+        ClientCall method = parts.leaderCalls().get(call.method().bareName());
+        if (method == null) {
+            call.refuse(Code.UNSUPPORTED, call.method().bareName() + " is not supported by this version");
+            return;
+        }
+        ClientConnection connection = call.connection();
+        // Clients of a name server share its connection, whether they are let in or not.
+        if (identity.isKeptOut() || !parts.clients().touchAgain(client, connection)) {
+            Optional<Refusal> problem = parts.rights()
+                    .stranger(identity)
+                    .or(() -> newClients.problem(
+                            client, connection, call.headers().passedOn()));
+            if (problem.isPresent()) {
+                call.refuse(problem.get().code(), problem.get().text());
+                return;
+            }
+            newClients.arrived(client, connection);
+        }
+        Optional<UserQuota> quota = parts.quotas().of(() -> identity);
+        if (quota.isPresent() && !quota.get().admits(connection)) {
+            Refusal refusal = quota.get().refuse(Quota.CONNECTIONS);
+            // Some clients ask again at once.
+            timers().schedule(UserQuotas.PATIENCE_NANOS, () -> call.refuse(refusal.code(), refusal.text()));
+            return;
+        }
+        lane(connection).accept(call, identity, method);
+    }
+
+    /** A consumer that closes may wait for its receives. */
+    private void noteConsumer(IncomingCall call, Identity identity, String client) {
+        if (call.method() != ClientMethod.QUERY_ASSIGNMENT && call.method() != ClientMethod.NOTIFY_CLIENT_TERMINATION) {
+            return;
+        }
+        if (parts.rights().stranger(identity).isPresent()) {
+            return;
+        }
+        if (call.method() == ClientMethod.QUERY_ASSIGNMENT) {
+            lane(call.connection()).closingConsumers().asked(client);
+        } else {
+            lane(call.connection()).endReceives(client);
+        }
+    }
+
+    private ClientLane lane(ClientConnection connection) {
+        ClientLane known = lanes.get(connection);
+        if (known != null) {
+            return known;
+        }
+        ClientLane lane = lanes.computeIfAbsent(connection, c -> new ClientLane(this));
+        // More than once is harmless, should two first calls race.
+        connection.onClosed(() -> {
+            lanes.remove(connection, lane);
+            lane.close();
+        });
+        return lane;
+    }
+
+    /** Clients were told to connect elsewhere: what finds no leader here is answered now, and asked there again. */
+    void portClosed() {
+        lanes.values().forEach(ClientLane::leave);
+    }
+
+    private void drainAll() {
+        lanes.values().forEach(ClientLane::drain);
+    }
+
+    RelayStream relayTo(ReplicaId leader, ClientLane lane) {
+        return new RelayStream(leader, lane, links.apply(leader), timers());
+    }
+
+    Leadership leadership() {
+        return parts.leadership();
+    }
+
+    Timers timers() {
+        return parts.timers();
+    }
+
+    long nanoTime() {
+        return timers().nanoTime();
+    }
+
+    RelayLimits limits() {
+        return parts.limits();
+    }
+
+    ByteBudget heldBytes() {
+        return heldBytes;
+    }
+}

@@ -1,0 +1,65 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.broker.leader.access.ClientRights;
+import io.argosy.proto.v2.Code;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.wire.access.Identity;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+
+/** Looks at who opens a stream: of a client that can have no right here, only enough is read to tell it why. */
+record StreamGuard(ClientRights rights) implements ServerInterceptor {
+
+    /** The charge for an open Produce or Fetch stream, including a part of the responses that gRPC buffers for it. */
+    private static final int STREAM_BYTES = 16 << 10;
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata metadata, ServerCallHandler<Q, A> next) {
+        ClientHeaders headers = ClientHeaders.of(metadata);
+        // Operators and old clients send none.
+        var problem = headers.idProblem().filter(status -> status.getCode() != Code.CLIENT_ID_REQUIRED);
+        if (problem.isPresent()) {
+            call.close(Status.INVALID_ARGUMENT.withDescription(problem.get().getMessage()), new Metadata());
+            return new ServerCall.Listener<>() {};
+        }
+        Identity identity = rights.identify(headers);
+        ClientConnection connection = ClientConnection.of(call);
+        if (rights.stranger(identity).isPresent()) {
+            connection.keepSmall();
+            return next.startCall(call, metadata);
+        }
+        connection.chargeTo(identity.user());
+        if (call.getMethodDescriptor().getType() != MethodDescriptor.MethodType.BIDI_STREAMING) {
+            return next.startCall(call, metadata); // Operators must get in while the session memory is full.
+        }
+        ByteBudget share = connection.shareOf(connection.limits().sessions(), identity.user());
+        if (!share.take(STREAM_BYTES)) {
+            call.close(
+                    Status.RESOURCE_EXHAUSTED.withDescription(
+                            "this caller has used up its share of the broker's session memory: close other streams"),
+                    new Metadata());
+            return new ServerCall.Listener<>() {};
+        }
+        return new SimpleForwardingServerCallListener<>(next.startCall(call, metadata)) {
+            @Override
+            public void onCancel() {
+                share.giveBack(STREAM_BYTES);
+                super.onCancel();
+            }
+
+            @Override
+            public void onComplete() {
+                share.giveBack(STREAM_BYTES);
+                super.onComplete();
+            }
+        };
+    }
+}

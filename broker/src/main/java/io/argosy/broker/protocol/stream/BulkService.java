@@ -1,0 +1,187 @@
+package io.argosy.broker.protocol.stream;
+
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.Timers;
+import io.argosy.broker.leader.publish.PublishCompact;
+import io.argosy.broker.leader.quota.UserQuotas;
+import io.argosy.broker.protocol.rocketmq.StreamService;
+import io.argosy.proto.v1.BulkGrpc;
+import io.argosy.proto.v1.FetchRequest;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.listener.ExpansionLimit;
+import io.argosy.wire.bulk.BulkMethods;
+import io.argosy.wire.name.Addresses;
+import io.argosy.wire.route.RouteSource;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+
+/** The service, and what its streams share. */
+public final class BulkService implements StreamService {
+
+    private static final MethodDescriptor<FetchRequest, FetchAnswer> FETCH = BulkGrpc.getFetchMethod().toBuilder(
+                    BulkGrpc.getFetchMethod().getRequestMarshaller(), new FetchAnswer.Marshaller())
+            .build();
+
+    private static final int SLOWED_PARTS = 8;
+
+    private final Fetching fetching;
+    private final PublishCompact publish;
+    private final Leadership leadership;
+    private final Supplier<List<RouteSource.Replica>> replicas;
+    private final Timers timers;
+    private final ProduceLimits limits;
+    private final ProduceMeter meter;
+    private final ToIntFunction<String> queueCounts;
+    private final ByteBudget requests;
+    private final AtomicLong bytesUnderWay = new AtomicLong();
+    private final ProducerOwners owners;
+    private final ExpansionLimit expansions;
+    private final Set<ProduceStream> streams = ConcurrentHashMap.newKeySet();
+    private volatile boolean ending;
+
+    /**
+     * @param replicas all of the group, as clients reach them; asked when a leader is to be named
+     * @param requests memory for what clients send, shared with all other calls
+     * @param queueCounts of topics by their names; 0 if there is no such topic
+     */
+    public BulkService(
+            Fetching fetching,
+            PublishCompact publish,
+            Leadership leadership,
+            Supplier<List<RouteSource.Replica>> replicas,
+            Timers timers,
+            ProduceLimits limits,
+            ByteBudget requests,
+            ProduceMeter meter,
+            ToIntFunction<String> queueCounts) {
+        this.fetching = fetching;
+        this.publish = publish;
+        this.leadership = leadership;
+        this.replicas = replicas;
+        this.timers = timers;
+        this.limits = limits;
+        this.meter = meter;
+        this.queueCounts = queueCounts;
+        this.requests = requests;
+        this.owners = new ProducerOwners(timers::nanoTime);
+        this.expansions = new ExpansionLimit(timers::nanoTime);
+        leadership.onChange(() -> timers.schedule(0, () -> streams.forEach(ProduceStream::drain)));
+    }
+
+    @Override
+    public ServerServiceDefinition definition() {
+        ServiceDescriptor descriptor = ServiceDescriptor.newBuilder(BulkGrpc.SERVICE_NAME)
+                .setSchemaDescriptor(BulkGrpc.getServiceDescriptor().getSchemaDescriptor())
+                .addMethod(BulkMethods.PRODUCE_SERVER)
+                .addMethod(FETCH)
+                .build();
+        return ServerServiceDefinition.builder(descriptor)
+                .addMethod(BulkMethods.PRODUCE_SERVER, (call, headers) -> {
+                    ClientConnection.of(call).widen(limits.windowBytes());
+                    ProduceStream stream = new ProduceStream(call, fetching.caller(call, headers), this);
+                    streams.add(stream);
+                    stream.open();
+                    if (ending) {
+                        stream.end();
+                    }
+                    return stream;
+                })
+                .addMethod(FETCH, fetching.handler())
+                .build();
+    }
+
+    /** Ends each stream as soon as nothing of it is under way; for an orderly stop. */
+    public void end() {
+        ending = true;
+        endStreams();
+    }
+
+    @Override
+    public void endStreams() {
+        streams.forEach(ProduceStream::end);
+        fetching.endStreams();
+    }
+
+    /** Bytes of batches that are not answered yet; for metrics. */
+    public long bytesUnderWay() {
+        return bytesUnderWay.get();
+    }
+
+    void ended(ProduceStream stream) {
+        streams.remove(stream);
+    }
+
+    /** Where clients reach the leader; empty while none is known. */
+    String leaderAddress() {
+        Optional<Integer> leader = leadership.view().leader().map(id -> id.value());
+        return leader.flatMap(id -> replicas.get().stream()
+                        .filter(replica -> replica.id() == id)
+                        .findFirst())
+                .map(replica -> Addresses.text(replica.clientHost(), replica.clientPort()))
+                .orElse("");
+    }
+
+    PublishCompact publish() {
+        return publish;
+    }
+
+    ProducerOwners owners() {
+        return owners;
+    }
+
+    ExpansionLimit expansions() {
+        return expansions;
+    }
+
+    int queueCount(String topic) {
+        return queueCounts.applyAsInt(topic);
+    }
+
+    Leadership leadership() {
+        return leadership;
+    }
+
+    Timers timers() {
+        return timers;
+    }
+
+    UserQuotas quotas() {
+        return fetching.quotas();
+    }
+
+    ProduceLimits limits() {
+        return limits;
+    }
+
+    /** What one user's messages may take while they wait because of a quota: others need memory too. */
+    public long slowedBytesMax() {
+        return Math.min(limits.streamBytesMax(), requests.max() / SLOWED_PARTS);
+    }
+
+    ProduceMeter meter() {
+        return meter;
+    }
+
+    /** False if there is no memory for so much. */
+    boolean take(String user, int bytes) {
+        if (!requests.of(user).take(bytes)) {
+            return false;
+        }
+        bytesUnderWay.addAndGet(bytes);
+        return true;
+    }
+
+    void giveBack(String user, int bytes) {
+        bytesUnderWay.addAndGet(-bytes);
+        requests.of(user).giveBack(bytes);
+    }
+}

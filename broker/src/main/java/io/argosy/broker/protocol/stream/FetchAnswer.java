@@ -1,0 +1,248 @@
+package io.argosy.broker.protocol.stream;
+
+import com.google.protobuf.CodedOutputStream;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.command.PublishMulti;
+import io.argosy.broker.state.command.Release;
+import io.argosy.broker.state.command.ReleaseCompact;
+import io.argosy.broker.state.message.Expansion;
+import io.argosy.broker.state.queue.MessageRun;
+import io.argosy.proto.v1.FetchResponse;
+import io.argosy.proto.v1.Run;
+import io.argosy.proto.v2.Code;
+import io.argosy.raft.Entry;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.grpc.WrittenStream;
+import io.grpc.MethodDescriptor;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A {@link FetchResponse} on its way out. Serialized as the generated class would, except that stored commands go from
+ * their entries straight into the network buffer: once gRPC's sendMessage has returned, the entries are not needed.
+ */
+final class FetchAnswer {
+
+    private static final int LENGTH_DELIMITED = 2;
+    private static final int SCRATCH_BYTES = 8 << 10;
+
+    private final byte[] head;
+    private final List<Part> parts;
+    private final int sizeBytes;
+
+    @SuppressWarnings("ArrayRecordComponent") // written once, never compared
+    private record Part(byte[] head, Entry entry) {}
+
+    private FetchAnswer(byte[] head, List<Part> parts, int sizeBytes) {
+        this.head = head;
+        this.parts = parts;
+        this.sizeBytes = sizeBytes;
+    }
+
+    /** An answer without messages. */
+    static FetchAnswer empty(long correlation, Code code, String message, long nextOffset, Bounds bounds) {
+        byte[] bytes = head(correlation, code, message, nextOffset, bounds);
+        return new FetchAnswer(bytes, List.of(), bytes.length);
+    }
+
+    /** Of the queue when it was looked at. */
+    record Bounds(long minOffset, long maxOffset) {
+        static final Bounds NONE = new Bounds(0, 0);
+    }
+
+    private static byte[] head(long correlation, Code code, String message, long nextOffset, Bounds bounds) {
+        return FetchResponse.newBuilder()
+                .setCorrelation(correlation)
+                .setCode(code.getNumber())
+                .setMessage(message)
+                .setNextOffset(nextOffset)
+                .setMinOffset(bounds.minOffset)
+                .setMaxOffset(bounds.maxOffset)
+                .build()
+                .toByteArray();
+    }
+
+    int sizeBytes() {
+        return sizeBytes;
+    }
+
+    /** Collects runs that follow each other. */
+    static final class Builder {
+
+        private final List<Part> parts = new ArrayList<>();
+        private long nextOffset;
+        private int partsBytes;
+        private int payloadBytes;
+        private final String topic;
+        private final String group;
+
+        /**
+         * @param topic by its full name
+         * @param group the reading consumer group by its full name; empty if nothing is skipped
+         */
+        Builder(String topic, String group) {
+            this.topic = topic;
+            this.group = group;
+        }
+
+        /** Adds the run, unless it would take the payload past the limit. The first run is always added. */
+        boolean add(MessageRun run, Entry stored, int bytesMax) {
+            if (Command.kindOf(stored.payload()) == Command.Kind.PUBLISH_MULTI) {
+                PublishMulti.Part part = PublishMulti.partWith(stored.payload(), run.firstOrdinal());
+                if (!fits(part.batch().sizeBytes(), bytesMax)) {
+                    return false;
+                }
+                // A copy, because a view would keep the whole entry in memory while only the batch is counted.
+                ByteBuffer batch = ByteBuffer.allocate(part.batch().sizeBytes())
+                        .put(part.batch().bytes())
+                        .flip();
+                append(
+                        run,
+                        Entry.of(stored.index(), stored.term(), stored.type(), batch),
+                        run.firstOrdinal() - part.firstOrdinal());
+                return true;
+            }
+            if (!fits(stored.payloadBytes(), bytesMax)) {
+                return false;
+            }
+            boolean skipped = !group.isEmpty()
+                    && !Release.targetGroupOf(stored.payload()).orElse(group).equals(group);
+            Entry entry = skipped
+                    ? Entry.of(stored.index(), stored.term(), stored.type(), ByteBuffer.allocate(0))
+                    : readable(run, stored);
+            // Single messages that were cut out, or made of a batch, begin with the run.
+            boolean isCut = skipped || (entry != stored && Command.kindOf(entry.payload()) == Command.Kind.PUBLISH);
+            append(run, entry, isCut ? 0 : run.firstOrdinal());
+            return true;
+        }
+
+        private boolean fits(int bytes, int bytesMax) {
+            return isEmpty() || payloadBytes + bytes <= bytesMax;
+        }
+
+        private void append(MessageRun run, Entry entry, int firstOrdinal) {
+            int fieldsBytes = CodedOutputStream.computeUInt64Size(Run.BASE_OFFSET_FIELD_NUMBER, run.baseOffset())
+                    + CodedOutputStream.computeUInt32Size(Run.FIRST_ORDINAL_FIELD_NUMBER, firstOrdinal)
+                    + CodedOutputStream.computeUInt32Size(Run.COUNT_FIELD_NUMBER, run.count())
+                    + CodedOutputStream.computeUInt64Size(Run.TIMESTAMP_MILLIS_FIELD_NUMBER, run.timestampMillis())
+                    + CodedOutputStream.computeTagSize(Run.PAYLOAD_FIELD_NUMBER)
+                    + CodedOutputStream.computeUInt32SizeNoTag(entry.payloadBytes());
+            int runBytes = fieldsBytes + entry.payloadBytes();
+            byte[] head = new byte
+                    [CodedOutputStream.computeTagSize(FetchResponse.RUNS_FIELD_NUMBER)
+                            + CodedOutputStream.computeUInt32SizeNoTag(runBytes)
+                            + fieldsBytes];
+            CodedOutputStream out = CodedOutputStream.newInstance(head);
+            try {
+                out.writeTag(FetchResponse.RUNS_FIELD_NUMBER, LENGTH_DELIMITED);
+                out.writeUInt32NoTag(runBytes);
+                out.writeUInt64(Run.BASE_OFFSET_FIELD_NUMBER, run.baseOffset());
+                out.writeUInt32(Run.FIRST_ORDINAL_FIELD_NUMBER, firstOrdinal);
+                out.writeUInt32(Run.COUNT_FIELD_NUMBER, run.count());
+                out.writeUInt64(Run.TIMESTAMP_MILLIS_FIELD_NUMBER, run.timestampMillis());
+                out.writeTag(Run.PAYLOAD_FIELD_NUMBER, LENGTH_DELIMITED);
+                out.writeUInt32NoTag(entry.payloadBytes());
+                out.checkNoSpaceLeft();
+            } catch (IOException e) {
+                throw new IllegalStateException("writing to memory failed", e);
+            }
+            parts.add(new Part(head, entry));
+            partsBytes = Math.addExact(partsBytes, head.length + entry.payloadBytes());
+            payloadBytes += entry.payloadBytes();
+            nextOffset = run.endOffset();
+        }
+
+        /** Clients know commands that store messages of one queue, and no others. */
+        private Entry readable(MessageRun run, Entry entry) {
+            ByteBuffer payload = entry.payload();
+            if (Command.kindOf(payload) == Command.Kind.RELEASE_COMPACT) {
+                ByteBuffer batch = ReleaseCompact.decode(payload).batch().withoutTimes();
+                return Entry.of(entry.index(), entry.term(), entry.type(), batch);
+            }
+            if (Command.kindOf(payload) == Command.Kind.PUBLISH_COMPACT
+                    && CompactBatch.of(payload).hasGroups()) {
+                return Entry.of(
+                        entry.index(),
+                        entry.term(),
+                        entry.type(),
+                        singly(run, CompactBatch.of(payload)).encode());
+            }
+            if (Command.kindOf(payload) != Command.Kind.RELEASE) {
+                return entry;
+            }
+            PublishBatch messages = PublishBatch.of(Release.storedBy(payload)).part(run.firstOrdinal(), run.count());
+            return Entry.of(entry.index(), entry.term(), entry.type(), messages.encode());
+        }
+
+        /** Clients do not look for message groups in compact batches. */
+        private PublishBatch singly(MessageRun run, CompactBatch batch) {
+            // The leader has opened the bodies before it stored them.
+            Expansion expansion = new Expansion(batch, batch.openBodies().orElseThrow(), topic);
+            List<ByteBuffer> messages = new ArrayList<>(run.count());
+            int bytes = 0;
+            for (int i = 0; i < run.count(); i++) {
+                messages.add(expansion.message(run.firstOrdinal() + i));
+                bytes += messages.get(i).remaining();
+            }
+            PublishBatch.Builder singles = new PublishBatch.Builder(
+                    batch.topicId(), batch.queueId(), batch.timestampMillis(), ClientHash.NONE, run.count(), bytes);
+            for (int i = 0; i < run.count(); i++) {
+                singles.add(messages.get(i), 0, messages.get(i).remaining(), run.tagHash(i));
+            }
+            return singles.build();
+        }
+
+        boolean isEmpty() {
+            return parts.isEmpty();
+        }
+
+        int runs() {
+            return parts.size();
+        }
+
+        int payloadBytes() {
+            return payloadBytes;
+        }
+
+        /** The offset after the last message. */
+        long nextOffset() {
+            return nextOffset;
+        }
+
+        FetchAnswer build(long correlation, Bounds bounds) {
+            byte[] head = head(correlation, Code.OK, "", nextOffset, bounds);
+            return new FetchAnswer(head, parts, Math.addExact(head.length, partsBytes));
+        }
+    }
+
+    private void writeTo(OutputStream target) throws IOException {
+        target.write(head);
+        if (parts.isEmpty()) {
+            return;
+        }
+        byte[] scratch = new byte[Math.min(SCRATCH_BYTES, sizeBytes)];
+        for (Part part : parts) {
+            target.write(part.head);
+            part.entry.writePayload(target, scratch);
+        }
+    }
+
+    /** Outgoing only: clients read these in their own way. */
+    static final class Marshaller implements MethodDescriptor.Marshaller<FetchAnswer> {
+        @Override
+        public InputStream stream(FetchAnswer answer) {
+            return new WrittenStream(answer.sizeBytes(), answer::writeTo);
+        }
+
+        @Override
+        public FetchAnswer parse(InputStream stream) {
+            throw new UnsupportedOperationException("responses are not parsed here");
+        }
+    }
+}

@@ -1,0 +1,630 @@
+package io.argosy.broker.protocol.stream;
+
+import io.argosy.broker.leader.consume.ReadPositions;
+import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.leader.core.Timers;
+import io.argosy.broker.leader.core.TopicUse.Use;
+import io.argosy.broker.leader.quota.Direction;
+import io.argosy.broker.leader.quota.UserQuota;
+import io.argosy.broker.leader.quota.UserQuota.UsedUp;
+import io.argosy.broker.leader.quota.UserQuotas;
+import io.argosy.broker.protocol.stream.FetchAnswer.Bounds;
+import io.argosy.broker.state.queue.MessageRun;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.store.StoreClosedException;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.FetchRequest;
+import io.argosy.proto.v2.Code;
+import io.argosy.raft.Entry;
+import io.argosy.raft.RaftNode.DamagedEntryException;
+import io.argosy.raft.RaftNode.LogReader;
+import io.argosy.raft.RaftNode.NotCommittedException;
+import io.argosy.raft.RaftNode.TrimmedException;
+import io.argosy.wire.name.ResourceNames;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One Fetch stream. Requests are answered one at a time, those with messages in the order in which these can be had; a
+ * request at the end of its queue waits aside.
+ *
+ * <p>Codes: OK with messages; MESSAGE_NOT_FOUND if none came in time; OFFSET_NOT_FOUND outside of the queue, with the
+ * nearest offset that exists as next_offset, after the end only from a leader: others may not know the end yet;
+ * HA_NOT_AVAILABLE if this replica lacks the entry or it is damaged here, while another may have it; ILLEGAL_TOPIC,
+ * TOPIC_NOT_FOUND, ILLEGAL_OFFSET, BAD_REQUEST; PRECONDITION_FAILED if the offset belongs to a deleted topic of the same
+ * name, with the first offset of the new topic as next_offset.
+ */
+final class FetchStream extends ServerCall.Listener<FetchRequest> {
+
+    private static final Logger log = LoggerFactory.getLogger(FetchStream.class);
+
+    /** Answers in one go before other streams get the thread. */
+    private static final int TURNS_MAX = 4;
+
+    private static final int REQUEST_BYTES_MAX = 1 << 10;
+    private static final long PAUSE_RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** How often a stream checks whether its caller has read enough of its other responses. */
+    private static final long MEMORY_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    private static final int RUNS_MIN = 8;
+    private static final int RUNS_MAX = 1024;
+
+    private final Fetching fetching;
+    private final ServerCall<FetchRequest, FetchAnswer> call;
+    private final StreamCaller caller;
+
+    // Guarded by this; gRPC's threads, the applier, timers and workers meet here, and never for longer than a look.
+    private final Deque<Request> ready = new ArrayDeque<>();
+    private final Set<Request> parked = new LinkedHashSet<>();
+    private boolean running;
+    private boolean ending;
+    private boolean ended;
+    private boolean inboundPaused;
+    private boolean checksMemoryLater;
+    /** Requests that wait because of a quota or a paused consumer group. */
+    private int slowed;
+
+    private final FetchMemory memory;
+
+    private long timerAtNanos = Long.MAX_VALUE;
+    private Optional<Timers.Handle> timer = Optional.empty();
+
+    // Of the worker that runs it; workers follow each other through the lock.
+    /** The last answer came from the disk, so the next one will. */
+    private volatile boolean onDisk;
+    /** The last request was answered from there. */
+    private boolean readDisk;
+    /** What a run of the index usually stands for. */
+    private int runBytes = 16 << 10;
+
+    private final class Request implements WaitingFetches.Waiter {
+        final FetchRequest ask;
+        final long waitUntilNanos;
+        int parkedTopicId;
+
+        // Of the worker that serves it.
+        Optional<UserQuota> quota = Optional.empty();
+        boolean slowed;
+        long slowedUntilNanos;
+
+        Request(FetchRequest ask, long nowNanos) {
+            this.ask = ask;
+            long waitMillis = Math.min(
+                    Integer.toUnsignedLong(ask.getWaitMillis()),
+                    fetching.config().waitMax().toMillis());
+            this.waitUntilNanos = nowNanos + TimeUnit.MILLISECONDS.toNanos(waitMillis);
+        }
+
+        @Override
+        public void wake() {
+            if (unpark(this)) {
+                schedule();
+            }
+        }
+    }
+
+    FetchStream(Fetching fetching, ServerCall<FetchRequest, FetchAnswer> call, StreamCaller caller) {
+        this.fetching = fetching;
+        this.call = call;
+        this.caller = caller;
+        this.memory = new FetchMemory(caller.connection(), caller.identity().user());
+    }
+
+    // ---- gRPC's threads ----
+
+    void begin() {
+        call.setOnReadyThreshold(fetching.readyBytes());
+        call.sendHeaders(new Metadata());
+        call.request(1);
+    }
+
+    @Override
+    public void onMessage(FetchRequest message) {
+        Request request =
+                new Request(bounded(message), fetching.leading().timers().nanoTime());
+        synchronized (this) {
+            if (ended) {
+                return;
+            }
+            ready.add(request);
+            inboundPaused = !memory.addRequest(request.ask)
+                    || ready.size() + parked.size() + slowed
+                            >= fetching.config().requestsMax();
+            if (!inboundPaused) {
+                call.request(1);
+            }
+        }
+        schedule();
+    }
+
+    /** Many requests may wait: one that is larger than any legal one keeps only its number, and is refused. */
+    private static FetchRequest bounded(FetchRequest message) {
+        return message.getSerializedSize() <= REQUEST_BYTES_MAX
+                ? message
+                : FetchRequest.newBuilder()
+                        .setCorrelation(message.getCorrelation())
+                        .build();
+    }
+
+    @Override
+    public void onReady() {
+        long held;
+        synchronized (this) {
+            held = memory.clearUnread();
+        }
+        giveBackUnread(held);
+        schedule();
+    }
+
+    private void giveBackUnread(long bytes) {
+        fetching.gaveBackUnderWay(bytes);
+        memory.giveBackUnread(bytes);
+    }
+
+    @Override
+    public void onHalfClose() {
+        end();
+    }
+
+    @Override
+    public void onCancel() {
+        release();
+    }
+
+    @Override
+    public void onComplete() {
+        release();
+    }
+
+    private void release() {
+        List<Request> waiting;
+        long held;
+        synchronized (this) {
+            ended = true;
+            ready.clear();
+            waiting = List.copyOf(parked);
+            parked.clear();
+            held = memory.clearUnread();
+            memory.releaseRequests();
+            timer.ifPresent(Timers.Handle::cancel);
+        }
+        waiting.forEach(request -> fetching.waiting().remove(request.parkedTopicId, request.ask.getQueueId(), request));
+        giveBackUnread(held);
+        fetching.closed(this);
+    }
+
+    // ---- any thread ----
+
+    /** It reads old messages. */
+    boolean isOnDisk() {
+        return onDisk;
+    }
+
+    /** No more answers: the client opens another stream, here or elsewhere. */
+    void end() {
+        synchronized (this) {
+            ending = true;
+        }
+        schedule();
+    }
+
+    void schedule() {
+        boolean disk;
+        synchronized (this) {
+            if (running || (ready.isEmpty() && !ending)) {
+                return;
+            }
+            running = true;
+            disk = onDisk;
+        }
+        fetching.execute(disk, this::run);
+    }
+
+    private synchronized boolean unpark(Request request) {
+        if (!parked.remove(request)) {
+            return false;
+        }
+        ready.add(request);
+        return true;
+    }
+
+    // ---- one worker at a time ----
+
+    private void run() {
+        long begunNanos = fetching.leading().timers().nanoTime();
+        boolean tired = false;
+        boolean again = true;
+        boolean close = false;
+        for (int turn = 0; turn < TURNS_MAX; turn++) {
+            Request next;
+            synchronized (this) {
+                if (ended || ending || ready.isEmpty() || !call.isReady() || waitsForMemory()) {
+                    // From here on another worker may serve the stream: this one decides nothing any more.
+                    running = false;
+                    again = false;
+                    close = ending && !ended;
+                    ended |= close;
+                    break;
+                }
+                next = ready.removeFirst();
+            }
+            boolean served = serve(next);
+            tired |= readDisk;
+            if (!served) {
+                synchronized (this) {
+                    ready.addFirst(next);
+                    onDisk = true;
+                    break;
+                }
+            }
+        }
+        boolean disk;
+        synchronized (this) {
+            if (again) {
+                close = ending && !ended;
+                ended |= close;
+            }
+            disk = onDisk;
+        }
+        if (close) {
+            call.close(Status.OK, new Metadata());
+        } else if (again) {
+            fetching.execute(disk, this::run);
+        }
+        if (tired) {
+            fetching.rest(fetching.leading().timers().nanoTime() - begunNanos);
+        }
+    }
+
+    /** Returns whether the caller has too many unread responses, and schedules another check if so. Under the lock. */
+    private boolean waitsForMemory() {
+        if (memory.hasRoomForResponse()) {
+            return false;
+        }
+        if (!checksMemoryLater) {
+            checksMemoryLater = true;
+            fetching.leading().timers().schedule(MEMORY_CHECK_NANOS, () -> {
+                synchronized (this) {
+                    checksMemoryLater = false;
+                }
+                schedule();
+            });
+        }
+        return true;
+    }
+
+    /** False if it must be done where reading the disk is allowed. */
+    private boolean serve(Request request) {
+        readDisk = false;
+        FetchRequest ask = request.ask;
+        try {
+            TopicView topic = fetching.leading().uses().get(caller, Use.READ, caller.fullName(ask.getTopic()));
+            if (!topic.hasQueue(ask.getQueueId())) {
+                return refuse(
+                        request,
+                        Code.BAD_REQUEST,
+                        "topic " + ask.getTopic() + " has no queue " + Integer.toUnsignedString(ask.getQueueId())
+                                + ", it has " + topic.queueCount());
+            }
+            if (ask.getOffset() < 0) {
+                return refuse(request, Code.ILLEGAL_OFFSET, "offset " + ask.getOffset() + " is negative");
+            }
+            if (fetching.leading().consuming().isPaused(group(ask))) {
+                return paused(request);
+            }
+            request.quota = fetching.quotas().of(caller);
+            long nowNanos = fetching.leading().timers().nanoTime();
+            Optional<UsedUp> usedUp =
+                    request.quota.flatMap(quota -> quota.usedUp(Direction.OUT, caller.connection(), nowNanos));
+            if (usedUp.isPresent()) {
+                return slow(request, request.quota.get(), usedUp.get(), nowNanos);
+            }
+            return serve(request, topic);
+        } catch (Refusal refusal) {
+            return refuse(request, refusal.code(), refusal.text());
+        } catch (StoreClosedException e) {
+            return refuse(request, Code.INTERNAL_ERROR, "the replica is stopping");
+        } catch (RuntimeException e) {
+            log.error(
+                    "cannot read topic={} queueId={} offset={} clientId={} address={}",
+                    ask.getTopic(),
+                    ask.getQueueId(),
+                    ask.getOffset(),
+                    caller.clientId(),
+                    caller.address(),
+                    e);
+            return refuse(request, Code.INTERNAL_ERROR, "messages cannot be read now");
+        }
+    }
+
+    /**
+     * It waits as for new messages, and is refused if that does not help: a client that got nothing would ask again at
+     * once.
+     */
+    private boolean slow(Request request, UserQuota quota, UsedUp usedUp, long nowNanos) {
+        if (!request.slowed) {
+            request.slowed = true;
+            request.slowedUntilNanos =
+                    nowNanos + Math.max(UserQuotas.PATIENCE_NANOS, request.waitUntilNanos - nowNanos);
+            quota.slowed(usedUp.quota());
+        }
+        long leftNanos = request.slowedUntilNanos - nowNanos;
+        if (leftNanos <= 0) {
+            throw quota.refuse(usedUp.quota());
+        }
+        return serveLater(request, Math.min(leftNanos, usedUp.nanos()));
+    }
+
+    /**
+     * Returns the full name of the consumer group that reads, or an empty string. Older clients name the group only in
+     * their session, which the leader knows.
+     */
+    private String group(FetchRequest ask) {
+        if (ask.getGroup().isEmpty()) {
+            return fetching.leading()
+                    .clients()
+                    .groupOf(caller.client())
+                    .filter(group -> !ResourceNames.isToolGroup(group))
+                    .orElse("");
+        }
+        return ResourceNames.isToolGroup(ask.getGroup()) ? "" : caller.fullName(ask.getGroup());
+    }
+
+    /** To the client, a paused consumer group looks like a queue without new messages. */
+    private boolean paused(Request request) {
+        FetchRequest ask = request.ask;
+        long leftNanos = request.waitUntilNanos - fetching.leading().timers().nanoTime();
+        if (leftNanos > 0) {
+            return serveLater(request, Math.min(leftNanos, PAUSE_RECHECK_NANOS));
+        }
+        return send(
+                request,
+                FetchAnswer.empty(
+                        ask.getCorrelation(),
+                        Code.MESSAGE_NOT_FOUND,
+                        "the consumer group is paused",
+                        ask.getOffset(),
+                        Bounds.NONE),
+                0);
+    }
+
+    private boolean serveLater(Request request, long delayNanos) {
+        synchronized (this) {
+            slowed++;
+        }
+        fetching.leading().timers().schedule(delayNanos, () -> {
+            synchronized (this) {
+                slowed--;
+                if (ended) {
+                    return;
+                }
+                ready.add(request);
+            }
+            schedule();
+        });
+        return true;
+    }
+
+    private boolean serve(Request request, TopicView topic) {
+        FetchRequest ask = request.ask;
+        int topicId = topic.topicId();
+        Bounds bounds = bounds(topicId, ask.getQueueId());
+        ReadPositions.Reader position =
+                fetching.leading().consuming().positions().reader(caller, topic, ask.getQueueId());
+        if (ask.getOffset() > bounds.minOffset() && position.isOfDeletedTopic(ask.getOffset())) {
+            return send(
+                    request,
+                    FetchAnswer.empty(
+                            ask.getCorrelation(),
+                            Code.PRECONDITION_FAILED,
+                            ReadPositions.recreated(ask.getTopic(), ask.getOffset(), bounds.minOffset()),
+                            bounds.minOffset(),
+                            bounds),
+                    0);
+        }
+        position.read(ask.getOffset(), ask.getOffset());
+        boolean leading = fetching.leading().leadership().view().self();
+        if (ask.getOffset() < bounds.minOffset() || (leading && ask.getOffset() > bounds.maxOffset())) {
+            return outside(request, bounds);
+        }
+        if (ask.getOffset() >= bounds.maxOffset()) {
+            return park(request, topicId, bounds);
+        }
+        try {
+            return read(request, topicId, bounds, position);
+        } catch (TrimmedException | DamagedEntryException | NotCommittedException e) {
+            // The last one while a snapshot is taken over: the state is in front of what may be read.
+            Bounds now = bounds(topicId, ask.getQueueId());
+            return ask.getOffset() < now.minOffset()
+                    ? outside(request, now)
+                    : send(
+                            request,
+                            FetchAnswer.empty(
+                                    ask.getCorrelation(),
+                                    Code.HA_NOT_AVAILABLE,
+                                    "this replica does not have the message, another may",
+                                    ask.getOffset(),
+                                    now),
+                            0);
+        }
+    }
+
+    private Bounds bounds(int topicId, int queueId) {
+        QueueIndex queues = fetching.leading().state().queues();
+        return new Bounds(queues.minOffset(topicId, queueId), queues.maxOffset(topicId, queueId));
+    }
+
+    private boolean refuse(Request request, Code code, String text) {
+        return send(request, FetchAnswer.empty(request.ask.getCorrelation(), code, text, 0, Bounds.NONE), 0);
+    }
+
+    private boolean outside(Request request, Bounds bounds) {
+        long offset = request.ask.getOffset();
+        return send(
+                request,
+                FetchAnswer.empty(
+                        request.ask.getCorrelation(),
+                        Code.OFFSET_NOT_FOUND,
+                        "offset " + offset + " is outside of [" + bounds.minOffset() + ", " + bounds.maxOffset() + "]",
+                        Math.max(bounds.minOffset(), Math.min(offset, bounds.maxOffset())),
+                        bounds),
+                0);
+    }
+
+    private boolean read(Request request, int topicId, Bounds bounds, ReadPositions.Reader position) {
+        FetchRequest ask = request.ask;
+        int bytesMax =
+                Math.min(ask.getBytesMax() <= 0 ? Integer.MAX_VALUE : ask.getBytesMax(), fetching.answerBytesMax());
+        int runsMax = Math.max(RUNS_MIN, Math.min(RUNS_MAX, bytesMax / runBytes + RUNS_MIN));
+        List<MessageRun> runs = fetching.leading()
+                .state()
+                .queues()
+                .locate(topicId, ask.getQueueId(), ask.getOffset(), Integer.MAX_VALUE, runsMax);
+        if (runs.isEmpty() || runs.get(0).baseOffset() > ask.getOffset()) {
+            return outside(request, bounds(topicId, ask.getQueueId())); // trimmed meanwhile
+        }
+        LogReader reader = fetching.leading().node().log();
+        FetchAnswer.Builder answer = new FetchAnswer.Builder(caller.fullName(ask.getTopic()), group(ask));
+        DiskEntries disk = new DiskEntries(
+                runs,
+                fetching.sharedEntries(),
+                indexes -> reader.readBlocking(indexes, 0, indexes.length, fetching.room()));
+        boolean fromDisk = false;
+        while (answer.runs() < runs.size() && (answer.isEmpty() || answer.payloadBytes() < bytesMax)) {
+            MessageRun run = runs.get(answer.runs());
+            Optional<Entry> entry = reader.cached(run.logIndex());
+            if (entry.isEmpty() && onDisk) {
+                fromDisk = true;
+                entry = disk.entryOf(answer.runs());
+            }
+            if (entry.isEmpty() || !answer.add(run, entry.get(), bytesMax)) {
+                break;
+            }
+        }
+        if (answer.isEmpty()) {
+            return false; // The first entry is not in memory, and this thread must not read the disk.
+        }
+        onDisk = fromDisk;
+        runBytes = Math.max(1, (3 * runBytes + answer.payloadBytes() / answer.runs()) / 4);
+        if (fromDisk) {
+            readDisk = true;
+            fetching.sentFromDisk(answer.payloadBytes(), answer.nextOffset() - ask.getOffset());
+        }
+        request.quota.ifPresent(quota -> quota.take(
+                Direction.OUT,
+                answer.nextOffset() - ask.getOffset(),
+                answer.payloadBytes(),
+                fetching.leading().timers().nanoTime()));
+        position.read(ask.getOffset(), answer.nextOffset());
+        return send(request, answer.build(ask.getCorrelation(), bounds), answer.payloadBytes());
+    }
+
+    private boolean park(Request request, int topicId, Bounds bounds) {
+        FetchRequest ask = request.ask;
+        long leftNanos = request.waitUntilNanos - fetching.leading().timers().nanoTime();
+        if (leftNanos <= 0) {
+            return send(
+                    request,
+                    FetchAnswer.empty(
+                            ask.getCorrelation(),
+                            Code.MESSAGE_NOT_FOUND,
+                            "no message arrived in time",
+                            ask.getOffset(),
+                            bounds),
+                    0);
+        }
+        request.parkedTopicId = topicId;
+        onDisk = false; // The next messages are new.
+        synchronized (this) {
+            if (ended) {
+                return true;
+            }
+            parked.add(request);
+            armTimer(request.waitUntilNanos, leftNanos);
+        }
+        fetching.waiting().add(topicId, ask.getQueueId(), request);
+        boolean came = fetching.leading().state().queues().maxOffset(topicId, ask.getQueueId()) > ask.getOffset()
+                || fetching.leading().state().topics().topic(topicId).isEmpty();
+        synchronized (this) {
+            // Its time may have come before it could be found.
+            if (!came && parked.contains(request)) {
+                return true;
+            }
+        }
+        fetching.waiting().remove(topicId, ask.getQueueId(), request);
+        unpark(request);
+        return true;
+    }
+
+    // ---- time ----
+
+    /** One timer for all that wait: for the one that waits shortest. Under the lock. */
+    private void armTimer(long atNanos, long leftNanos) {
+        if (timer.isPresent() && timerAtNanos - atNanos <= 0) {
+            return;
+        }
+        timer.ifPresent(Timers.Handle::cancel);
+        timerAtNanos = atNanos;
+        timer = Optional.of(fetching.leading().timers().schedule(leftNanos, this::timeIsUp));
+    }
+
+    private void timeIsUp() {
+        List<Request> late = new ArrayList<>();
+        synchronized (this) {
+            timer = Optional.empty();
+            if (ended) {
+                return;
+            }
+            long nowNanos = fetching.leading().timers().nanoTime();
+            long nextNanos = Long.MAX_VALUE;
+            for (Request request : parked) {
+                long leftNanos = request.waitUntilNanos - nowNanos;
+                if (leftNanos <= 0) {
+                    late.add(request);
+                } else {
+                    nextNanos = Math.min(nextNanos, leftNanos);
+                }
+            }
+            late.forEach(this::unpark);
+            if (nextNanos != Long.MAX_VALUE) {
+                armTimer(nowNanos + nextNanos, nextNanos);
+            }
+        }
+        late.forEach(request -> fetching.waiting().remove(request.parkedTopicId, request.ask.getQueueId(), request));
+        schedule();
+    }
+
+    // ---- answering ----
+
+    private boolean send(Request request, FetchAnswer answer, int payloadBytes) {
+        call.sendMessage(answer);
+        fetching.sent(payloadBytes);
+        synchronized (this) {
+            if (ended) {
+                return true;
+            }
+            memory.removeRequest(request.ask);
+            if (!call.isReady()) {
+                memory.addUnread(answer.sizeBytes());
+                fetching.tookUnderWay(answer.sizeBytes());
+            }
+            if (inboundPaused && memory.hasRoomForRequests()) {
+                inboundPaused = false;
+                call.request(1);
+            }
+        }
+        return true;
+    }
+}

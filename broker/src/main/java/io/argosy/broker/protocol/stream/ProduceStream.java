@@ -1,0 +1,444 @@
+package io.argosy.broker.protocol.stream;
+
+import io.argosy.broker.leader.core.Leadership.View;
+import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.leader.core.Steps;
+import io.argosy.broker.leader.core.Timers;
+import io.argosy.broker.leader.publish.PublishCompact;
+import io.argosy.broker.leader.quota.Direction;
+import io.argosy.broker.leader.quota.UserQuota;
+import io.argosy.broker.leader.quota.UserQuota.UsedUp;
+import io.argosy.proto.v1.ProduceOutcome;
+import io.argosy.proto.v1.ProduceResponse;
+import io.argosy.proto.v2.Code;
+import io.argosy.server.listener.ExpansionLimit;
+import io.argosy.wire.access.Quota;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.bulk.BatchIn;
+import io.argosy.wire.bulk.BatchIn.Place;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One producer's stream. Batches are proposed in the order in which they came; they wait here while there is no leader,
+ * and if another replica leads, the client is told its address.
+ *
+ * <p>For maintainers. As in the lane of unary calls, {@link #drain} is the only place that hands batches on, in
+ * {@link Steps}. A request is answered once all its batches are decided, and its bytes count as under way until then;
+ * while they are too many, gRPC is not asked for the next one, and the client's window closes.
+ */
+final class ProduceStream extends ServerCall.Listener<BatchIn> {
+
+    private static final Logger log = LoggerFactory.getLogger(ProduceStream.class);
+
+    private final ServerCall<BatchIn, ProduceResponse> call;
+    private final StreamCaller caller;
+    /** The user whose memory share is charged. It is fixed, because the caller's key can be revoked at any time. */
+    private final String chargedUser;
+
+    private final BulkService service;
+    private final Steps steps = new Steps(this, this::nextStep);
+
+    // Guarded by this: network threads, the applier and timers come here, and gRPC wants one at a time.
+    private final Deque<Request> waiting = new ArrayDeque<>();
+    private Timers.@Nullable Handle holdTimer;
+    private long bytesUnderWay;
+    private int requestsUnderWay;
+    private boolean paused;
+    private long waitingBytes;
+    /** There while the first request waits because of a quota: all that wait count there. */
+    private Optional<Slowed> slowed = Optional.empty();
+
+    /** The one whose batches come here; a client has one. */
+    private volatile long producer;
+
+    private boolean producerIsNoted;
+
+    private boolean ending;
+    private boolean ended;
+
+    private record Slowed(UserQuota user, Quota quota) {}
+
+    /**
+     * Its outcomes are guarded by the stream.
+     *
+     * @param topic by its full name
+     */
+    private record Request(BatchIn in, String topic, long arrivalNanos, ProduceResponse.Builder outcomes) {
+
+        boolean isDecided() {
+            return outcomes.getOutcomesCount() == in.batches().size();
+        }
+    }
+
+    ProduceStream(ServerCall<BatchIn, ProduceResponse> call, StreamCaller caller, BulkService service) {
+        this.call = call;
+        this.caller = caller;
+        this.chargedUser = caller.identity().user();
+        this.service = service;
+    }
+
+    synchronized void open() {
+        call.sendHeaders(new Metadata());
+        call.request(1);
+    }
+
+    @Override
+    public void onMessage(BatchIn in) {
+        int sizeBytes = in.bytes().length;
+        caller.connection().received(chargedUser, sizeBytes);
+        Request request =
+                new Request(in, caller.fullName(in.topic()), service.timers().nanoTime(), ProduceResponse.newBuilder());
+        synchronized (this) {
+            if (ended) {
+                return;
+            }
+            if (slowed.isPresent() && !slowed.get().user.mayWait(sizeBytes, service.slowedBytesMax())) {
+                refuseAtOnce(request, slowed.get().user.refuse(slowed.get().quota));
+                return;
+            }
+            if (!service.take(chargedUser, sizeBytes)) {
+                slowed.ifPresent(by -> by.user.waited(sizeBytes));
+                refuseAtOnce(
+                        request, new Refusal(Code.TOO_MANY_REQUESTS, "too many batches are in flight on this replica"));
+                return;
+            }
+            bytesUnderWay += sizeBytes;
+            requestsUnderWay++;
+            waiting.add(request);
+            waitingBytes += sizeBytes;
+            if (bytesUnderWay < service.limits().streamBytesMax()) {
+                call.request(1);
+            } else {
+                paused = true;
+            }
+        }
+        drain();
+    }
+
+    /** One for which there is no room. */
+    private void refuseAtOnce(Request request, Refusal why) {
+        for (int ordinal = 0; ordinal < request.in.batches().size(); ordinal++) {
+            add(request, refused(request, ordinal, why.code(), why.text(), ""));
+        }
+        call.sendMessage(request.outcomes.build());
+        call.request(1);
+    }
+
+    /** Hands on what can be handed on now. Call after anything that may have made that possible. */
+    void drain() {
+        steps.take();
+    }
+
+    private Optional<Runnable> nextStep() {
+        Request first = waiting.peek();
+        if (first == null) {
+            stopHolding();
+            return Optional.empty();
+        }
+        View view = service.leadership().view();
+        long nowNanos = service.timers().nanoTime();
+        long holdNanos = holdEndNanos(first) - nowNanos;
+        if (!view.self() && view.leader().isEmpty() && holdNanos > 0) {
+            hold(holdNanos);
+            return Optional.empty();
+        }
+        Optional<UserQuota> quota = view.self() ? service.quotas().of(caller) : Optional.empty();
+        if (quota.isPresent()) {
+            return withinQuota(quota.get(), first, holdNanos, nowNanos);
+        }
+        removeFirst();
+        return Optional.of(() -> take(first, view.self()));
+    }
+
+    private Optional<Runnable> withinQuota(UserQuota quota, Request first, long holdNanos, long nowNanos) {
+        Optional<UsedUp> usedUp = quota.usedUp(Direction.IN, caller.connection(), nowNanos);
+        if (usedUp.isPresent() && holdNanos > 0 && isSlowed(quota, usedUp.get().quota())) {
+            stopHolding();
+            hold(Math.min(holdNanos, usedUp.get().nanos()));
+            return Optional.empty();
+        }
+        removeFirst();
+        if (usedUp.isPresent()) {
+            Outcome<Long> refused =
+                    new Outcome.Refused<>(quota.refuse(usedUp.get().quota()));
+            return Optional.of(() -> answerAll(first, refused));
+        }
+        quota.take(Direction.IN, messages(first.in), first.in.bytes().length, nowNanos);
+        return Optional.of(() -> take(first, true));
+    }
+
+    /** False if the user has too much waiting already. */
+    private boolean isSlowed(UserQuota user, Quota quota) {
+        if (slowed.isEmpty()) {
+            if (!user.mayWait(waitingBytes, service.slowedBytesMax())) {
+                return false;
+            }
+            user.slowed(quota);
+            slowed = Optional.of(new Slowed(user, quota));
+        }
+        return true;
+    }
+
+    private void removeFirst() {
+        stopSlowing();
+        waitingBytes -= waiting.remove().in.bytes().length;
+    }
+
+    private void stopSlowing() {
+        slowed.ifPresent(by -> by.user.waited(waitingBytes));
+        slowed = Optional.empty();
+    }
+
+    private static long messages(BatchIn in) {
+        return in.batches().stream()
+                .mapToLong(batch -> CompactBatch.claimedCount(in.bytes(), batch.at(), batch.sizeBytes()))
+                .sum();
+    }
+
+    private void hold(long nanos) {
+        if (holdTimer == null) {
+            holdTimer = service.timers().schedule(nanos, this::holdOver);
+        }
+    }
+
+    private long holdEndNanos(Request request) {
+        return request.arrivalNanos + service.limits().holdMax().toNanos();
+    }
+
+    private void holdOver() {
+        synchronized (this) {
+            holdTimer = null;
+        }
+        drain();
+    }
+
+    private void stopHolding() {
+        if (holdTimer != null) {
+            holdTimer.cancel();
+            holdTimer = null;
+        }
+    }
+
+    private void take(Request request, boolean leading) {
+        if (!leading) {
+            answerAll(request, new Outcome.NotLeader<>(Optional.empty()));
+            return;
+        }
+        Optional<Refusal> rejection = chargeExpansion(request.in);
+        if (rejection.isPresent()) {
+            answerAll(request, new Outcome.Refused<>(rejection.get()));
+            return;
+        }
+        int count = request.in.batches().size();
+        PublishCompact.Request publishing = service.publish().request(caller, request.topic, count);
+        for (int ordinal = 0; ordinal < count; ordinal++) {
+            publish(request, ordinal, publishing);
+        }
+        publishing.flush();
+    }
+
+    /** The leader decompresses each batch once to validate it. Returns why this request may not cause that work. */
+    private Optional<Refusal> chargeExpansion(BatchIn in) {
+        long bodiesBytes = 0;
+        for (Place batch : in.batches()) {
+            bodiesBytes += CompactBatch.claimedBodiesBytes(in.bytes(), batch.at(), batch.sizeBytes());
+        }
+        if (in.batches().size() > 1 && bodiesBytes > CompactBatch.BODIES_BYTES_MAX) {
+            return Optional.of(new Refusal(
+                    Code.PAYLOAD_TOO_LARGE,
+                    "the bodies in the request have " + bodiesBytes + " bytes when decompressed, at most "
+                            + CompactBatch.BODIES_BYTES_MAX + " are allowed"));
+        }
+        ExpansionLimit expansions = service.expansions();
+        if (bodiesBytes > expansions.allowedBytes(chargedUser, caller.connection(), in.bytes().length)) {
+            return Optional.of(new Refusal(Code.TOO_MANY_REQUESTS, ExpansionLimit.EXCEEDED));
+        }
+        expansions.charge(chargedUser, caller.connection(), in.bytes().length, bodiesBytes);
+        return Optional.empty();
+    }
+
+    private void answerAll(Request request, Outcome<Long> result) {
+        for (int ordinal = 0; ordinal < request.in.batches().size(); ordinal++) {
+            answer(request, ordinal, result);
+        }
+    }
+
+    private void publish(Request request, int ordinal, PublishCompact.Request publishing) {
+        BatchIn in = request.in;
+        Place batch = in.batches().get(ordinal);
+        long by = CompactBatch.claimedProducer(in.bytes(), batch.at(), batch.sizeBytes());
+        if (by != 0 && !isKnown(by) && service.owners().isOfAnother(by, user())) {
+            answer(
+                    request,
+                    ordinal,
+                    new Outcome.Refused<>(new Refusal(
+                            Code.FORBIDDEN,
+                            "the batch has a producer ID that belongs to another user: close this producer and create"
+                                    + " a new one")));
+            return;
+        }
+        try {
+            publishing.publish(in.bytes(), batch.at(), batch.sizeBytes(), result -> {
+                if (by != 0 && result.isDone() && !isKnown(by)) {
+                    note(by);
+                }
+                answer(request, ordinal, result);
+            });
+        } catch (RuntimeException e) {
+            log.error(
+                    "batch failed topic={} sizeBytes={} clientId={} address={}",
+                    request.topic,
+                    batch.sizeBytes(),
+                    caller.clientId(),
+                    caller.address(),
+                    e);
+            answer(request, ordinal, new Outcome.Refused<>(new Refusal(Code.INTERNAL_ERROR, "see the server's log")));
+        }
+    }
+
+    private boolean isKnown(long by) {
+        return producer == by;
+    }
+
+    private String user() {
+        return caller.identity().user();
+    }
+
+    /** It has stored a batch: from now on its number is of this user, unless another one was faster. */
+    private void note(long by) {
+        String user = user();
+        synchronized (this) {
+            if (ended || producer == by) {
+                return;
+            }
+            boolean noted = service.owners().claim(by, user);
+            if (noted || user.isEmpty()) {
+                forgetProducer();
+                producer = by;
+                producerIsNoted = noted;
+            }
+        }
+    }
+
+    private void forgetProducer() {
+        if (producerIsNoted) {
+            producerIsNoted = false;
+            service.owners().release(producer);
+        }
+    }
+
+    private void answer(Request request, int ordinal, Outcome<Long> result) {
+        ProduceOutcome outcome = outcome(request, ordinal, result);
+        synchronized (this) {
+            add(request, outcome);
+            if (!request.isDecided()) {
+                return;
+            }
+            done(request.in);
+            if (ended) {
+                return;
+            }
+            call.sendMessage(request.outcomes.build());
+            if (paused && bytesUnderWay < service.limits().streamBytesMax()) {
+                paused = false;
+                call.request(1);
+            }
+            closeIfOver();
+        }
+    }
+
+    private ProduceOutcome outcome(Request request, int ordinal, Outcome<Long> result) {
+        if (result instanceof Outcome.Done<Long> stored) {
+            return ProduceOutcome.newBuilder()
+                    .setCorrelation(request.in.correlation() + ordinal)
+                    .setCode(Code.OK_VALUE)
+                    .setBaseOffset(stored.result())
+                    .setTopicId(CompactBatch.stampedTopicId(
+                            request.in.bytes(),
+                            request.in.batches().get(ordinal).at()))
+                    .setQueueCount(service.queueCount(request.topic))
+                    .build();
+        } else if (result.refusal().isPresent()) {
+            Refusal refusal = result.refusal().get();
+            return refused(request, ordinal, refusal.code(), refusal.text(), "");
+        } else if (result instanceof Outcome.NotLeader) {
+            return refused(
+                    request, ordinal, Code.HA_NOT_AVAILABLE, "this replica is not the leader", service.leaderAddress());
+        } else if (result instanceof Outcome.Unknown) {
+            return refused(
+                    request,
+                    ordinal,
+                    Code.PROXY_TIMEOUT,
+                    "leadership was lost while the batch was in flight, the batch may be stored; send it again",
+                    service.leaderAddress());
+        }
+        throw new AssertionError(result);
+    }
+
+    private static ProduceOutcome refused(Request request, int ordinal, Code code, String reason, String leader) {
+        return ProduceOutcome.newBuilder()
+                .setCorrelation(request.in.correlation() + ordinal)
+                .setCode(code.getNumber())
+                .setMessage(reason)
+                .setLeader(leader)
+                .build();
+    }
+
+    private void add(Request request, ProduceOutcome outcome) {
+        request.outcomes.addOutcomes(outcome);
+        service.meter().answered(outcome.getCode(), service.timers().nanoTime() - request.arrivalNanos);
+    }
+
+    private void done(BatchIn in) {
+        service.giveBack(chargedUser, in.bytes().length);
+        bytesUnderWay -= in.bytes().length;
+        requestsUnderWay--;
+    }
+
+    /** The client sends no more; what is under way is answered first. */
+    @Override
+    public void onHalfClose() {
+        end();
+    }
+
+    synchronized void end() {
+        ending = true;
+        closeIfOver();
+    }
+
+    private void closeIfOver() {
+        if (ending && !ended && requestsUnderWay == 0) {
+            over();
+            call.close(Status.OK, new Metadata());
+        }
+    }
+
+    @Override
+    public void onCancel() {
+        synchronized (this) {
+            if (ended) {
+                return;
+            }
+            over();
+            stopSlowing();
+            waiting.forEach(never -> done(never.in));
+            waiting.clear();
+        }
+    }
+
+    private void over() {
+        ended = true;
+        forgetProducer();
+        stopHolding();
+        service.ended(this);
+    }
+}

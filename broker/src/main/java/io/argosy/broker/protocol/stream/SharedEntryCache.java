@@ -1,0 +1,32 @@
+package io.argosy.broker.protocol.stream;
+
+import io.argosy.raft.Entry;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The multi-queue entries that were most recently fetched from disk. A consumer of many queues needs such an entry once
+ * for each of its batches, and the cache saves reading and verifying it each time. Committed entries never change, so
+ * nothing is invalidated. Thread-safe.
+ */
+final class SharedEntryCache {
+
+    /** About 8 MiB, because the leader limits a multi-queue entry to 32 KiB of batches. */
+    static final int ENTRIES_MAX = 256;
+
+    /** By log index, the least recently used entry first. */
+    private final Map<Long, Entry> entries = new LinkedHashMap<>(2 * ENTRIES_MAX, 0.75f, true);
+
+    synchronized Optional<Entry> get(long logIndex) {
+        return Optional.ofNullable(entries.get(logIndex));
+    }
+
+    /** @param entry must not be a view of a buffer that is reused */
+    synchronized void put(Entry entry) {
+        entries.put(entry.index(), entry);
+        if (entries.size() > ENTRIES_MAX) {
+            entries.remove(entries.keySet().iterator().next());
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package io.argosy.broker.protocol.stream;
+
+import io.argosy.broker.leader.core.Caller;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.wire.access.Identity;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * The client that opened a stream. A stream may outlive the secret with which it was opened: so that is looked at each
+ * time.
+ */
+record StreamCaller(
+        ClientHeaders headers,
+        Function<ClientHeaders, Identity> identities,
+        Supplier<Namespaces> namespaces,
+        ClientConnection connection)
+        implements Caller {
+
+    static StreamCaller of(
+            ServerCall<?, ?> stream,
+            Metadata metadata,
+            Function<ClientHeaders, Identity> identities,
+            Supplier<Namespaces> namespaces) {
+        return new StreamCaller(ClientHeaders.of(metadata), identities, namespaces, ClientConnection.of(stream));
+    }
+
+    /** Returns the full name, with its namespace, of a topic or consumer group that the client names. */
+    String fullName(String name) {
+        return namespaces.get().full(headers.namespace(), name);
+    }
+
+    @Override
+    public String ownName(String topic) {
+        return Namespaces.strip(namespaces.get().apart(headers.namespace()), topic);
+    }
+
+    @Override
+    public String clientId() {
+        return headers.clientId();
+    }
+
+    @Override
+    public Identity identity() {
+        return identities.apply(headers);
+    }
+
+    @Override
+    public String address() {
+        return connection.address();
+    }
+}

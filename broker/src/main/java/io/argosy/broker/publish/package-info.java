@@ -1,9 +1,0 @@
-/**
- * SendMessage at the leader: {@link io.argosy.broker.publish.SendMessage} checks, chooses the queue, proposes and
- * answers; {@link io.argosy.broker.queue.PublishApplier} decides on every replica, in log order, which messages are new
- * and what offsets they get. The leader decides nothing beforehand that another leader could decide otherwise.
- */
-@NullMarked
-package io.argosy.broker.publish;
-
-import org.jspecify.annotations.NullMarked;

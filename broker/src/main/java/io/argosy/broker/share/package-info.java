@@ -1,5 +1,0 @@
-/** Consumers that read queues by offset share the queues of a topic. */
-@NullMarked
-package io.argosy.broker.share;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,45 @@
+package io.argosy.broker.state.command;
+
+import java.nio.ByteBuffer;
+
+/**
+ * Changes settings of a topic, as a CONFIGURE command; nothing changes if it does not exist.
+ *
+ * @param copy they are those of another broker group, and count only if they are newer; from feature level 9 on
+ */
+public record ConfigureTopic(long timestampMillis, String name, TopicSettings settings, boolean copy)
+        implements Command {
+    private static final byte SUBJECT = 1;
+
+    /** An operator's change. */
+    public ConfigureTopic(long timestampMillis, String name, TopicSettings settings) {
+        this(timestampMillis, name, settings, false);
+    }
+
+    @Override
+    public Kind kind() {
+        return Kind.CONFIGURE;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        byte[] nameBytes = Texts.encode(name);
+        byte[] attributes = settings.encode();
+        ByteBuffer payload = Fixed.begin(this, Fixed.version(copy), 1 + 2 + nameBytes.length + attributes.length);
+        payload.put(SUBJECT);
+        Texts.put(payload, nameBytes);
+        return payload.put(attributes).flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a CONFIGURE command of a topic and of a known version */
+    public static ConfigureTopic decode(ByteBuffer payload) {
+        boolean copy = Fixed.isCopy(payload);
+        return Fixed.decode(payload, Kind.CONFIGURE, Fixed.version(copy), (timestampMillis, rest) -> {
+            byte subject = rest.get();
+            if (subject != SUBJECT) {
+                throw new IllegalArgumentException("CONFIGURE command of the unknown subject " + subject);
+            }
+            return new ConfigureTopic(timestampMillis, Texts.get(rest), TopicSettings.decode(rest), copy);
+        });
+    }
+}

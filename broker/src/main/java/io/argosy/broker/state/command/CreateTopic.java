@@ -1,0 +1,108 @@
+package io.argosy.broker.state.command;
+
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/**
+ * Creates a topic unless one of that name exists; then nothing changes, so that two first messages may race.
+ *
+ * @param name legal, checked by the proposer
+ * @param retention how long messages are kept at least
+ * @param changedMillis of its settings, see {@link ChangeTime}; not 0 from feature level 9 on
+ */
+public record CreateTopic(
+        long timestampMillis,
+        String name,
+        int queueCount,
+        Duration retention,
+        WhenFull whenFull,
+        TopicType type,
+        long changedMillis)
+        implements Command {
+
+    public static final Duration RETENTION_DEFAULT = Duration.ofDays(3);
+
+    /** One topic never needs more: consumers share a queue. */
+    public static final int QUEUE_COUNT_MAX = 1 << 16;
+
+    private static final byte VERSION = 1;
+    /** As version 1, then {@link TopicSettings}; for what the first format could not say. */
+    private static final byte VERSION_SETTINGS = 2;
+
+    /** As every program knows it. */
+    public CreateTopic(long timestampMillis, String name, int queueCount, Duration retention) {
+        this(timestampMillis, name, queueCount, retention, WhenFull.DELETE_OLDEST, TopicType.NORMAL);
+    }
+
+    public CreateTopic(long timestampMillis, String name, int queueCount, Duration retention, WhenFull whenFull) {
+        this(timestampMillis, name, queueCount, retention, whenFull, TopicType.NORMAL);
+    }
+
+    public CreateTopic(
+            long timestampMillis, String name, int queueCount, Duration retention, WhenFull whenFull, TopicType type) {
+        this(timestampMillis, name, queueCount, retention, whenFull, type, 0);
+    }
+
+    public CreateTopic {
+        if (queueCount < 1 || queueCount > QUEUE_COUNT_MAX) {
+            throw new IllegalArgumentException(
+                    "topic " + name + " with " + queueCount + " queues, 1 to " + QUEUE_COUNT_MAX + " are allowed");
+        }
+        if (retention.isNegative() || retention.isZero()) {
+            throw new IllegalArgumentException("topic " + name + " with retention " + retention);
+        }
+    }
+
+    @Override
+    public Kind kind() {
+        return Kind.CREATE_TOPIC;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        byte[] nameBytes = Texts.encode(name);
+        boolean plain = whenFull == WhenFull.DELETE_OLDEST && type == TopicType.NORMAL && changedMillis == 0;
+        byte[] settings = plain ? new byte[0] : settings().encode();
+        ByteBuffer payload =
+                Fixed.begin(this, plain ? VERSION : VERSION_SETTINGS, 4 + 8 + 2 + nameBytes.length + settings.length);
+        payload.putInt(queueCount).putLong(retention.toMillis());
+        Texts.put(payload, nameBytes);
+        return payload.put(settings).flip();
+    }
+
+    private TopicSettings settings() {
+        return new TopicSettings(
+                Optional.of(whenFull).filter(value -> value != WhenFull.DELETE_OLDEST),
+                Optional.empty(),
+                Optional.of(type).filter(value -> value != TopicType.NORMAL),
+                Optional.empty(),
+                OptionalInt.empty(),
+                OptionalInt.empty(),
+                changedMillis);
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a CREATE_TOPIC command of a known version */
+    public static CreateTopic decode(ByteBuffer payload) {
+        boolean settings = payload.remaining() >= HEADER_BYTES && Command.versionOf(payload) == VERSION_SETTINGS;
+        return Fixed.decode(
+                payload, Kind.CREATE_TOPIC, settings ? VERSION_SETTINGS : VERSION, (timestampMillis, rest) -> {
+                    int queueCount = rest.getInt();
+                    Duration retention = Duration.ofMillis(rest.getLong());
+                    String name = Texts.get(rest);
+                    if (!settings) {
+                        return new CreateTopic(timestampMillis, name, queueCount, retention);
+                    }
+                    TopicSettings said = TopicSettings.decode(rest);
+                    return new CreateTopic(
+                            timestampMillis,
+                            name,
+                            queueCount,
+                            retention,
+                            said.whenFull().orElse(WhenFull.DELETE_OLDEST),
+                            said.type().orElse(TopicType.NORMAL),
+                            said.changedMillis());
+                });
+    }
+}

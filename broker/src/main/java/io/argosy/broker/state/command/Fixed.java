@@ -1,0 +1,60 @@
+package io.argosy.broker.state.command;
+
+import io.argosy.broker.state.command.Command.Kind;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+
+/** What the bytes of commands have in common. */
+final class Fixed {
+
+    /** Of the layout, where a kind has no other. */
+    private static final byte VERSION = 1;
+
+    /** Of settings that come from another broker group. */
+    private static final byte VERSION_COPY = 2;
+
+    private Fixed() {}
+
+    /** Of a command with settings. */
+    static byte version(boolean copy) {
+        return copy ? VERSION_COPY : VERSION;
+    }
+
+    static boolean isCopy(ByteBuffer payload) {
+        return payload.remaining() >= Command.HEADER_BYTES && Command.versionOf(payload) == VERSION_COPY;
+    }
+
+    /** Reads a command from what follows its header. */
+    @FunctionalInterface
+    interface Body<C> {
+        C read(long timestampMillis, ByteBuffer rest);
+    }
+
+    /** Room for the command, with its header. */
+    static ByteBuffer begin(Command command, int bodyBytes) {
+        return begin(command, VERSION, bodyBytes);
+    }
+
+    static ByteBuffer begin(Command command, byte version, int bodyBytes) {
+        ByteBuffer payload = ByteBuffer.allocate(Command.HEADER_BYTES + bodyBytes);
+        Command.putHeader(payload, command.kind(), version, command.timestampMillis());
+        return payload;
+    }
+
+    static <C> C decode(ByteBuffer payload, Kind kind, Body<C> body) {
+        return decode(payload, kind, VERSION, body);
+    }
+
+    /** @throws IllegalArgumentException if the payload is no whole command of that kind and version */
+    static <C> C decode(ByteBuffer payload, Kind kind, byte version, Body<C> body) {
+        if (Command.kindOf(payload) != kind || Command.versionOf(payload) != version) {
+            throw new IllegalArgumentException("not a " + kind + " command of version " + version);
+        }
+        ByteBuffer rest = payload.duplicate().position(payload.position() + Command.HEADER_BYTES);
+        try {
+            return body.read(Command.timestampMillisOf(payload), rest);
+        } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
+            throw new IllegalArgumentException("truncated " + kind + " command", e);
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package io.argosy.broker.state.command;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * It need not be remembered any longer how waiting messages ended. Applies only to messages whose time to be remembered
+ * is over.
+ *
+ * @param tickets under which they waited
+ */
+public record Forget(long timestampMillis, List<Long> tickets) implements Command {
+
+    public Forget {
+        tickets = List.copyOf(tickets);
+    }
+
+    @Override
+    public Kind kind() {
+        return Kind.FORGET;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        ByteBuffer payload = Fixed.begin(this, 4 + 8 * tickets.size());
+        payload.putInt(tickets.size());
+        tickets.forEach(payload::putLong);
+        return payload.flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a FORGET command of a known version */
+    public static Forget decode(ByteBuffer payload) {
+        return Fixed.decode(payload, Kind.FORGET, (timestampMillis, rest) -> {
+            int count = rest.getInt();
+            if (rest.remaining() != 8L * count) {
+                throw new IllegalArgumentException(
+                        "FORGET command of " + count + " tickets with " + rest.remaining() + " bytes for them");
+            }
+            List<Long> tickets = new ArrayList<>(count);
+            while (rest.hasRemaining()) {
+                tickets.add(rest.getLong());
+            }
+            return new Forget(timestampMillis, tickets);
+        });
+    }
+}

@@ -1,0 +1,306 @@
+package io.argosy.broker.state.command;
+
+import io.argosy.server.session.SettingsPolicy;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Settings of a consumer group, in commands and in its row. What is empty is not said: in a command it stays, in a row
+ * it is as for every group.
+ *
+ * <pre>
+ * id  value
+ *  2  how often a message is handed out at most (4)
+ *  3  delays after failed attempts, milliseconds (8 each)
+ *  4  where the group begins in a queue that it never read (1): 1 earliest, 2 latest
+ *  5  the group gets nothing until then, milliseconds since 1970 (8), and why, UTF-8
+ *  6  how long a filter counts after its last consumer left, milliseconds (8); from feature level 6 on
+ *  7  when they were changed (8), {@link ChangeTime}; from feature level 9 on
+ *  8  what the group does if everything fails (1): 1 wait, 2 go on; from feature level 9 on
+ * 10  acknowledgement timeout, milliseconds (8); from feature level 11 on
+ * </pre>
+ *
+ * 1 and 9 occur only in rows. In a command a number of 0 and no delays at all mean: as for every group, from now on.
+ */
+public record GroupSettings(
+        Optional<Integer> attempts,
+        Optional<List<Duration>> delays,
+        Optional<Start> start,
+        Optional<Pause> pause,
+        Optional<Duration> keepFilters,
+        Optional<IfAllFail> ifAllFail,
+        Optional<Duration> ackTimeout,
+        long changedMillis) {
+
+    public static final GroupSettings NONE =
+            new GroupSettings(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
+
+    /** A filter counts for that time after its last consumer left. */
+    public static final Duration KEEP_FILTERS_DEFAULT = Duration.ofDays(1);
+
+    /** The shortest acknowledgement timeout. */
+    public static final Duration ACK_TIMEOUT_MIN = Duration.ofSeconds(30);
+
+    /** The acknowledgement timeout of a new consumer group, except in FIFO topics. */
+    public static final Duration ACK_TIMEOUT_DEFAULT = Duration.ofMinutes(15);
+
+    /** The longest acknowledgement timeout. */
+    public static final Duration ACK_TIMEOUT_MAX = Duration.ofHours(3);
+
+    private static final byte ATTEMPTS = 2;
+    private static final byte DELAYS = 3;
+    private static final byte START = 4;
+    private static final byte PAUSE = 5;
+    private static final byte KEEP_FILTERS = 6;
+    private static final byte CHANGED = 7;
+    private static final byte IF_ALL_FAIL = 8;
+    private static final byte ACK_TIMEOUT = 10;
+
+    /** Its own, or those of every group. */
+    public int attemptsInForce() {
+        return attempts.orElse(SettingsPolicy.DEFAULT.deliveryAttempts());
+    }
+
+    /** Its own, or those of every group. */
+    public List<Duration> delaysInForce() {
+        return delays.orElse(SettingsPolicy.DEFAULT.redeliveryDelays());
+    }
+
+    /** Attempts of its own are a promise that dead letters come after so many. */
+    public boolean waitsIfAllFail() {
+        return ifAllFail.map(IfAllFail.WAIT::equals).orElse(attempts.isEmpty());
+    }
+
+    /** Codes are stored. */
+    public enum IfAllFail {
+        /** In commands alone. */
+        DEFAULT(0),
+        WAIT(1),
+        GO_ON(2);
+
+        private final byte code;
+
+        IfAllFail(int code) {
+            this.code = (byte) code;
+        }
+
+        private static IfAllFail ofCode(byte code) {
+            for (IfAllFail value : values()) {
+                if (value.code == code) {
+                    return value;
+                }
+            }
+            throw new IllegalArgumentException("unknown consumer group action for when all messages fail: " + code);
+        }
+    }
+
+    /** Codes are stored. */
+    public enum Start {
+        EARLIEST(1),
+        LATEST(2);
+
+        private final byte code;
+
+        Start(int code) {
+            this.code = (byte) code;
+        }
+
+        private static Start ofCode(byte code) {
+            for (Start value : values()) {
+                if (value.code == code) {
+                    return value;
+                }
+            }
+            throw new IllegalArgumentException("unknown starting position of a consumer group: " + code);
+        }
+    }
+
+    /** @param untilMillis since 1970; 0 = it is over */
+    public record Pause(long untilMillis, String reason) {}
+
+    public GroupSettings {
+        delays = delays.map(List::copyOf);
+    }
+
+    /** Those of feature level 3. */
+    public GroupSettings(
+            Optional<Integer> attempts, Optional<List<Duration>> delays, Optional<Start> start, Optional<Pause> pause) {
+        this(attempts, delays, start, pause, Optional.empty());
+    }
+
+    /** Without a time. */
+    public GroupSettings(
+            Optional<Integer> attempts,
+            Optional<List<Duration>> delays,
+            Optional<Start> start,
+            Optional<Pause> pause,
+            Optional<Duration> keepFilters) {
+        this(attempts, delays, start, pause, keepFilters, Optional.empty(), Optional.empty(), 0);
+    }
+
+    /** These, and for how long filters are kept. */
+    public GroupSettings keepingFilters(Optional<Duration> time) {
+        return new GroupSettings(attempts, delays, start, pause, time, ifAllFail, ackTimeout, changedMillis);
+    }
+
+    /** These, and what the group does if everything fails. */
+    public GroupSettings ifAllFail(Optional<IfAllFail> what) {
+        return new GroupSettings(attempts, delays, start, pause, keepFilters, what, ackTimeout, changedMillis);
+    }
+
+    /** Returns these settings with another acknowledgement timeout. */
+    public GroupSettings ackTimeout(Optional<Duration> timeout) {
+        return new GroupSettings(attempts, delays, start, pause, keepFilters, ifAllFail, timeout, changedMillis);
+    }
+
+    /** Whether the group passes over what a topic had before it came. */
+    public boolean startsAtTheEnd() {
+        return start.equals(Optional.of(Start.LATEST));
+    }
+
+    /** These, changed at that time. */
+    public GroupSettings changedAt(long millis) {
+        return new GroupSettings(attempts, delays, start, pause, keepFilters, ifAllFail, ackTimeout, millis);
+    }
+
+    /**
+     * Whether these win over the others. Of two that were changed at the same time, the larger bytes do. Those without
+     * a time were made for one broker group alone, and win only where there are none.
+     */
+    public boolean isNewerThan(GroupSettings other) {
+        if (changedMillis != other.changedMillis) {
+            return changedMillis > other.changedMillis;
+        }
+        return (changedMillis != 0 || other.equals(NONE)) && Arrays.compare(encode(), other.encode()) > 0;
+    }
+
+    /** Whether a group with these is served otherwise than one without settings. */
+    public boolean matter(long nowMillis) {
+        return attempts.isPresent()
+                || delays.isPresent()
+                || start.isPresent()
+                || keepFilters.isPresent()
+                || ifAllFail.isPresent()
+                || ackTimeout.isPresent()
+                || pause.filter(until -> until.untilMillis > nowMillis).isPresent();
+    }
+
+    /** These, changed by what the others say; the time stays. */
+    public GroupSettings changedBy(GroupSettings other) {
+        return new GroupSettings(
+                other.attempts.or(() -> attempts).filter(number -> number > 0),
+                other.delays.or(() -> delays).filter(list -> !list.isEmpty()),
+                other.start.or(() -> start),
+                other.pause.or(() -> pause).filter(until -> until.untilMillis > 0),
+                other.keepFilters.or(() -> keepFilters).filter(time -> !time.isZero()),
+                other.ifAllFail.or(() -> ifAllFail).filter(what -> what != IfAllFail.DEFAULT),
+                other.ackTimeout.or(() -> ackTimeout).filter(time -> !time.isZero()),
+                changedMillis);
+    }
+
+    /** How many attributes there are. */
+    public int count() {
+        return (attempts.isPresent() ? 1 : 0)
+                + (delays.isPresent() ? 1 : 0)
+                + (start.isPresent() ? 1 : 0)
+                + (pause.isPresent() ? 1 : 0)
+                + (keepFilters.isPresent() ? 1 : 0)
+                + (ifAllFail.isPresent() ? 1 : 0)
+                + (ackTimeout.isPresent() ? 1 : 0)
+                + (changedMillis != 0 ? 1 : 0);
+    }
+
+    /** Each with its id (1), length (2) and value. */
+    public byte[] encode() {
+        byte[] reason = pause.map(Pause::reason).orElse("").getBytes(StandardCharsets.UTF_8);
+        int delayBytes = 8 * delays.map(List::size).orElse(0);
+        ByteBuffer bytes = ByteBuffer.allocate(count() * 3 + 4 + delayBytes + 1 + 8 + reason.length + 8 + 8 + 1 + 8);
+        attempts.ifPresent(number -> bytes.put(ATTEMPTS).putShort((short) 4).putInt(number));
+        delays.ifPresent(list -> {
+            bytes.put(DELAYS).putShort((short) delayBytes);
+            list.forEach(delay -> bytes.putLong(delay.toMillis()));
+        });
+        start.ifPresent(value -> bytes.put(START).putShort((short) 1).put(value.code));
+        pause.ifPresent(value -> bytes.put(PAUSE)
+                .putShort((short) (8 + reason.length))
+                .putLong(value.untilMillis)
+                .put(reason));
+        keepFilters.ifPresent(
+                time -> bytes.put(KEEP_FILTERS).putShort((short) 8).putLong(time.toMillis()));
+        if (changedMillis != 0) {
+            bytes.put(CHANGED).putShort((short) 8).putLong(changedMillis);
+        }
+        ifAllFail.ifPresent(what -> bytes.put(IF_ALL_FAIL).putShort((short) 1).put(what.code));
+        ackTimeout.ifPresent(time -> bytes.put(ACK_TIMEOUT).putShort((short) 8).putLong(time.toMillis()));
+        byte[] result = new byte[bytes.position()];
+        bytes.flip().get(result);
+        return result;
+    }
+
+    /**
+     * These, and the next attribute of the source.
+     *
+     * @throws IllegalArgumentException if it is unknown
+     */
+    public GroupSettings with(byte id, ByteBuffer source, int length) {
+        int end = source.position() + length;
+        GroupSettings result;
+        if (id == ATTEMPTS && length == 4) {
+            result = new GroupSettings(
+                    Optional.of(source.getInt()),
+                    delays,
+                    start,
+                    pause,
+                    keepFilters,
+                    ifAllFail,
+                    ackTimeout,
+                    changedMillis);
+        } else if (id == DELAYS && length % 8 == 0) {
+            List<Duration> list = new ArrayList<>();
+            while (source.position() < end) {
+                list.add(Duration.ofMillis(source.getLong()));
+            }
+            result = new GroupSettings(
+                    attempts, Optional.of(list), start, pause, keepFilters, ifAllFail, ackTimeout, changedMillis);
+        } else if (id == START && length == 1) {
+            result = new GroupSettings(
+                    attempts,
+                    delays,
+                    Optional.of(Start.ofCode(source.get())),
+                    pause,
+                    keepFilters,
+                    ifAllFail,
+                    ackTimeout,
+                    changedMillis);
+        } else if (id == PAUSE && length >= 8) {
+            long untilMillis = source.getLong();
+            byte[] reason = new byte[length - 8];
+            source.get(reason);
+            result = new GroupSettings(
+                    attempts,
+                    delays,
+                    start,
+                    Optional.of(new Pause(untilMillis, new String(reason, StandardCharsets.UTF_8))),
+                    keepFilters,
+                    ifAllFail,
+                    ackTimeout,
+                    changedMillis);
+        } else if (id == KEEP_FILTERS && length == 8) {
+            result = keepingFilters(Optional.of(Duration.ofMillis(source.getLong())));
+        } else if (id == CHANGED && length == 8) {
+            result = changedAt(source.getLong());
+        } else if (id == IF_ALL_FAIL && length == 1) {
+            result = ifAllFail(Optional.of(IfAllFail.ofCode(source.get())));
+        } else if (id == ACK_TIMEOUT && length == 8) {
+            result = ackTimeout(Optional.of(Duration.ofMillis(source.getLong())));
+        } else {
+            throw new IllegalArgumentException("unknown setting " + id + " of a consumer group, " + length + " bytes");
+        }
+        return result;
+    }
+}

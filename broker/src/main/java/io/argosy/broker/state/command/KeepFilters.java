@@ -1,0 +1,70 @@
+package io.argosy.broker.state.command;
+
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What consumers of a group want of a topic: it waits for them while they are away. Nothing changes if there is no such
+ * group. Layout: see the package.
+ *
+ * @param filters those that are left out stay as they are
+ */
+public record KeepFilters(long timestampMillis, String group, int topicId, List<KeptFilter> filters)
+        implements Command {
+
+    public KeepFilters {
+        filters = List.copyOf(filters);
+    }
+
+    @Override
+    public Kind kind() {
+        return Kind.KEEP_FILTERS;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        byte[] name = Texts.encode(group);
+        byte[] list = encode(filters);
+        ByteBuffer payload = Fixed.begin(this, 2 + name.length + 4 + list.length);
+        Texts.put(payload, name);
+        return payload.putInt(topicId).put(list).flip();
+    }
+
+    /** As filters lie in commands and in the state. */
+    public static byte[] encode(List<KeptFilter> filters) {
+        List<byte[]> expressions = filters.stream()
+                .map(filter -> Texts.encode(filter.expression()))
+                .toList();
+        int bytes = expressions.stream()
+                .mapToInt(expression -> 11 + expression.length)
+                .sum();
+        ByteBuffer list = ByteBuffer.allocate(2 + bytes).putShort((short) filters.size());
+        for (int i = 0; i < filters.size(); i++) {
+            list.putLong(filters.get(i).usedMillis()).put((byte) (filters.get(i).sql() ? 1 : 0));
+            Texts.put(list, expressions.get(i));
+        }
+        return list.array();
+    }
+
+    /** @throws BufferUnderflowException if the bytes are cut short */
+    public static List<KeptFilter> decodeList(ByteBuffer source) {
+        List<KeptFilter> filters = new ArrayList<>();
+        for (int left = source.getShort() & 0xffff; left > 0; left--) {
+            long usedMillis = source.getLong();
+            boolean sql = source.get() != 0;
+            filters.add(new KeptFilter(sql, Texts.get(source), usedMillis));
+        }
+        return filters;
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a KEEP_FILTERS command of a known version */
+    public static KeepFilters decode(ByteBuffer payload) {
+        return Fixed.decode(
+                payload,
+                Kind.KEEP_FILTERS,
+                (timestampMillis, rest) ->
+                        new KeepFilters(timestampMillis, Texts.get(rest), rest.getInt(), decodeList(rest)));
+    }
+}

@@ -1,0 +1,57 @@
+package io.argosy.broker.state.command;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+/** Sets or deletes consumer records (docs/adr/0035), from feature level 14 on. The package describes the layout. */
+public record RecordConsumers(long timestampMillis, List<Change> changes) implements Command {
+
+    /** The maximum number of changes in one command. */
+    public static final int CHANGES_MAX = 1000;
+
+    /**
+     * @param owner whose share of the table the record uses
+     * @param value 0 deletes the record, whichever owner it has
+     */
+    public record Change(String owner, UUID digest, long value) {}
+
+    public RecordConsumers {
+        if (changes.size() > CHANGES_MAX) {
+            throw new IllegalArgumentException(changes.size() + " changes of consumer records in one command");
+        }
+        changes = List.copyOf(changes);
+    }
+
+    @Override
+    public Kind kind() {
+        return Kind.RECORD_CONSUMERS;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        int changesBytes = changes.stream()
+                .mapToInt(change -> 2 + Texts.encode(change.owner).length + 16 + 8)
+                .sum();
+        ByteBuffer payload = Fixed.begin(this, 2 + changesBytes).putShort((short) changes.size());
+        for (Change change : changes) {
+            Texts.put(payload, Texts.encode(change.owner));
+            payload.putLong(change.digest.getMostSignificantBits())
+                    .putLong(change.digest.getLeastSignificantBits())
+                    .putLong(change.value);
+        }
+        return payload.flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a RECORD_CONSUMERS command of a known version */
+    public static RecordConsumers decode(ByteBuffer payload) {
+        return Fixed.decode(payload, Kind.RECORD_CONSUMERS, (timestampMillis, rest) -> {
+            List<Change> changes = new ArrayList<>();
+            for (int left = rest.getShort(); left > 0; left--) {
+                changes.add(new Change(Texts.get(rest), new UUID(rest.getLong(), rest.getLong()), rest.getLong()));
+            }
+            return new RecordConsumers(timestampMillis, changes);
+        });
+    }
+}

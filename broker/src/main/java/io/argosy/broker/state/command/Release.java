@@ -1,0 +1,249 @@
+package io.argosy.broker.state.command;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Messages together with what brings them into their queue: both happen, or neither. So each happens once, even if the
+ * leader changed in between. Layout: see the package.
+ *
+ * @param cause what must hold
+ * @param messages without a client hash, unless a client sends them: the cause takes care of repetitions
+ */
+public record Release(long timestampMillis, Cause cause, PublishBatch messages) implements Command {
+
+    private static final short PARTS = 1;
+    private static final byte DELIVER = 1;
+    private static final byte BURY = 4;
+    private static final byte TOGETHER = 5;
+    private static final byte REDRIVE_TO_GROUP = 6;
+
+    /** Before the subject: header, number of parts, kind of the part. */
+    private static final int SUBJECT_POSITION = HEADER_BYTES + 3;
+
+    /** Why the messages come now. */
+    public sealed interface Cause {
+
+        /** The message that this entry moves into or out of a dead-letter queue; empty for other causes. */
+        default Optional<Settled> movedMessage() {
+            if (this instanceof RedriveToGroup redrive) {
+                return Optional.of(redrive.deadLetter());
+            }
+            return this instanceof Settled settled ? Optional.of(settled) : Optional.empty();
+        }
+
+        private byte part() {
+            if (this instanceof RedriveToGroup) {
+                return REDRIVE_TO_GROUP;
+            }
+            return this instanceof Due ? DELIVER : this instanceof Settled ? BURY : TOGETHER;
+        }
+
+        private byte[] encode() {
+            if (this instanceof Due due) {
+                return due.subject();
+            }
+            if (this instanceof RedriveToGroup redrive) {
+                return redrive.subject();
+            }
+            return this instanceof Settled settled ? settled.subject() : ((Together) this).subject();
+        }
+
+        private static Cause decode(byte part, ByteBuffer subject) {
+            return switch (part) {
+                case DELIVER -> Due.of(subject);
+                case BURY -> Settled.of(subject);
+                case TOGETHER -> Together.of(subject);
+                case REDRIVE_TO_GROUP -> RedriveToGroup.of(subject);
+                default -> throw new IllegalArgumentException("RELEASE command with unknown parts");
+            };
+        }
+    }
+
+    /**
+     * The time of waiting messages has come; holds for those that still wait.
+     *
+     * @param tickets one per message
+     */
+    public record Due(List<Long> tickets) implements Cause {
+        public Due {
+            tickets = List.copyOf(tickets);
+        }
+
+        private byte[] subject() {
+            ByteBuffer subject = ByteBuffer.allocate(8 * tickets.size());
+            tickets.forEach(subject::putLong);
+            return subject.array();
+        }
+
+        private static Due of(ByteBuffer subject) {
+            List<Long> tickets = new ArrayList<>();
+            while (subject.hasRemaining()) {
+                tickets.add(subject.getLong());
+            }
+            return new Due(tickets);
+        }
+    }
+
+    /**
+     * A consumer group is done with a message: it becomes a dead letter, or is acknowledged {@link Together} with what
+     * was made of it. Holds if the lease with the nonce stands.
+     *
+     * @param topicId where the message is
+     */
+    public record Settled(String group, int topicId, int queueId, long offset, long nonce) implements Cause {
+
+        private byte[] subject() {
+            byte[] name = Texts.encode(group);
+            ByteBuffer subject = ByteBuffer.allocate(2 + name.length + 4 + 4 + 8 + 8);
+            Texts.put(subject, name);
+            return subject.putInt(topicId)
+                    .putInt(queueId)
+                    .putLong(offset)
+                    .putLong(nonce)
+                    .array();
+        }
+
+        private static Settled of(ByteBuffer subject) {
+            return new Settled(
+                    Texts.get(subject), subject.getInt(), subject.getInt(), subject.getLong(), subject.getLong());
+        }
+    }
+
+    /**
+     * A dead-letter message returns to its topic for one consumer group. The target is stored here and not in the
+     * message, so that a client can neither forge it nor copy it to another topic with the message's properties.
+     *
+     * @param targetGroup the only consumer group that receives the message
+     * @param deadLetter the message in the dead-letter queue, whose lease must still be valid
+     */
+    public record RedriveToGroup(String targetGroup, Settled deadLetter) implements Cause {
+
+        private byte[] subject() {
+            byte[] name = Texts.encode(targetGroup);
+            byte[] source = deadLetter.subject();
+            ByteBuffer subject = ByteBuffer.allocate(2 + name.length + source.length);
+            Texts.put(subject, name);
+            return subject.put(source).array();
+        }
+
+        private static RedriveToGroup of(ByteBuffer subject) {
+            return new RedriveToGroup(Texts.get(subject), Settled.of(subject));
+        }
+    }
+
+    /** Where some of an entry's messages go: the next {@code count} ones after those of the places before this one. */
+    public record Place(int topicId, int queueId, int count) {}
+
+    /**
+     * A client sends messages to several queues in one step, and is done with those that it made them of. Holds if all
+     * queues exist and all leases stand.
+     *
+     * @param settled messages of consumer groups, each with its lease
+     */
+    public record Together(List<Place> places, List<Settled> settled) implements Cause {
+
+        private static final int PLACE_BYTES = 10;
+
+        public Together {
+            places = List.copyOf(places);
+            settled = List.copyOf(settled);
+        }
+
+        private byte[] subject() {
+            List<byte[]> inputs = settled.stream().map(Settled::subject).toList();
+            int inputBytes = inputs.stream().mapToInt(input -> input.length).sum();
+            ByteBuffer subject = ByteBuffer.allocate(2 + PLACE_BYTES * places.size() + inputBytes);
+            subject.putShort((short) places.size());
+            for (Place place : places) {
+                subject.putInt(place.topicId).putInt(place.queueId).putShort((short) place.count);
+            }
+            inputs.forEach(subject::put);
+            return subject.array();
+        }
+
+        private static Together of(ByteBuffer subject) {
+            List<Place> places = new ArrayList<>();
+            for (int left = subject.getShort() & 0xffff; left > 0; left--) {
+                places.add(new Place(subject.getInt(), subject.getInt(), subject.getShort() & 0xffff));
+            }
+            List<Settled> settled = new ArrayList<>();
+            while (subject.hasRemaining()) {
+                settled.add(Settled.of(subject));
+            }
+            return new Together(places, settled);
+        }
+    }
+
+    public Release {
+        if (cause instanceof Due due && due.tickets.size() != messages.count()) {
+            throw new IllegalArgumentException(messages.count() + " messages with " + due.tickets.size() + " tickets");
+        }
+        if (cause instanceof Together together
+                && together.places.stream().mapToInt(Place::count).sum() != messages.count()) {
+            throw new IllegalArgumentException(messages.count() + " messages for " + together.places);
+        }
+    }
+
+    @Override
+    public Kind kind() {
+        return Kind.RELEASE;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        byte[] subject = cause.encode();
+        ByteBuffer batch = messages.encode();
+        ByteBuffer payload = Fixed.begin(this, 3 + 4 + subject.length + 4 + batch.remaining());
+        payload.putShort(PARTS).put(cause.part()).putInt(subject.length).put(subject);
+        return payload.putInt(batch.remaining()).put(batch).flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a RELEASE command of a known version */
+    public static Release decode(ByteBuffer payload) {
+        return Fixed.decode(payload, Kind.RELEASE, (timestampMillis, rest) -> {
+            short parts = rest.getShort();
+            byte part = rest.get();
+            if (parts != PARTS) {
+                throw new IllegalArgumentException("RELEASE command with unknown parts");
+            }
+            int subjectBytes = rest.getInt();
+            ByteBuffer subject = rest.slice(rest.position(), subjectBytes);
+            Cause cause = Cause.decode(part, subject);
+            if (subject.hasRemaining()) {
+                throw new IllegalArgumentException("RELEASE command with a subject of " + subjectBytes + " bytes");
+            }
+            return new Release(timestampMillis, cause, PublishBatch.of(messages(payload)));
+        });
+    }
+
+    private static ByteBuffer messages(ByteBuffer payload) {
+        long subjectAt = (long) payload.position() + SUBJECT_POSITION;
+        long lengthAt = subjectAt + 4 + (subjectAt + 4 <= payload.limit() ? payload.getInt((int) subjectAt) : 0);
+        int length = lengthAt >= subjectAt && lengthAt + 4 <= payload.limit() ? payload.getInt((int) lengthAt) : -1;
+        if (length < 0 || lengthAt + 4 + length != payload.limit()) {
+            throw new IllegalArgumentException("RELEASE command of " + payload.remaining() + " bytes is truncated");
+        }
+        return payload.slice((int) lengthAt + 4, length);
+    }
+
+    /** The only consumer group that receives the messages of a command of any kind; empty if all groups do. */
+    public static Optional<String> targetGroupOf(ByteBuffer payload) {
+        if (Command.kindOf(payload) != Kind.RELEASE
+                || payload.get(payload.position() + SUBJECT_POSITION - 1) != REDRIVE_TO_GROUP) {
+            return Optional.empty();
+        }
+        return Optional.of(((RedriveToGroup) decode(payload).cause()).targetGroup());
+    }
+
+    /** The command that stores messages: the payload itself, or the one inside of it. */
+    public static ByteBuffer storedBy(ByteBuffer payload) {
+        Kind kind = Command.kindOf(payload);
+        if (kind == Kind.RELEASE_COMPACT) {
+            return ReleaseCompact.decode(payload).batch().bytes();
+        }
+        return kind == Kind.RELEASE ? messages(payload) : payload;
+    }
+}

@@ -1,0 +1,40 @@
+package io.argosy.broker.state.command;
+
+import io.argosy.wire.batch.CompactBatch;
+import java.nio.ByteBuffer;
+import java.util.stream.LongStream;
+
+/**
+ * {@link Release} of all messages of a {@link HoldCompact}, in the batch that they came in. Holds for those that still
+ * wait.
+ *
+ * @param firstTicket the others count on from it
+ */
+public record ReleaseCompact(long timestampMillis, long firstTicket, CompactBatch batch) implements Command {
+
+    public Release.Due cause() {
+        return new Release.Due(LongStream.range(firstTicket, firstTicket + batch.count())
+                .boxed()
+                .toList());
+    }
+
+    @Override
+    public Kind kind() {
+        return Kind.RELEASE_COMPACT;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        ByteBuffer payload = Fixed.begin(this, 8 + batch.sizeBytes());
+        return payload.putLong(firstTicket).put(batch.bytes()).flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a RELEASE_COMPACT command of a known version */
+    public static ReleaseCompact decode(ByteBuffer payload) {
+        return Fixed.decode(
+                payload,
+                Kind.RELEASE_COMPACT,
+                (timestampMillis, rest) ->
+                        new ReleaseCompact(timestampMillis, rest.getLong(), CompactBatch.of(rest.slice())));
+    }
+}

@@ -1,0 +1,53 @@
+package io.argosy.broker.state.command;
+
+import java.nio.ByteBuffer;
+import java.util.UUID;
+
+/**
+ * The settings of the cluster, as a whole. Nothing changes if the group has newer ones. Layout: see the package.
+ *
+ * @param changed the version that was changed: nothing happens if the group has another one by now. {@link #COPY} for a
+ *     copy, which replaces any older one
+ * @param content for those that judge by it; position to limit is the whole of it
+ */
+public record ReplaceSettings(long timestampMillis, long changed, SettingsVersion version, ByteBuffer content)
+        implements Command {
+
+    public static final long COPY = -1;
+
+    public ReplaceSettings {
+        content = content.asReadOnlyBuffer();
+    }
+
+    @Override
+    public Kind kind() {
+        return Kind.REPLACE_SETTINGS;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        byte[] home = Texts.encode(version.home());
+        ByteBuffer payload = Fixed.begin(this, 8 + 16 + 4 + 2 + home.length + 8 + 4 + content.remaining());
+        payload.putLong(changed)
+                .putLong(version.cluster().getMostSignificantBits())
+                .putLong(version.cluster().getLeastSignificantBits())
+                .putInt(version.era());
+        Texts.put(payload, home);
+        return payload.putLong(version.version())
+                .putInt(content.remaining())
+                .put(content.duplicate())
+                .flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a REPLACE_SETTINGS command of a known version */
+    public static ReplaceSettings decode(ByteBuffer payload) {
+        return Fixed.decode(payload, Kind.REPLACE_SETTINGS, (timestampMillis, rest) -> {
+            long changed = rest.getLong();
+            SettingsVersion version = new SettingsVersion(
+                    new UUID(rest.getLong(), rest.getLong()), rest.getInt(), Texts.get(rest), rest.getLong());
+            byte[] content = new byte[rest.getInt()];
+            rest.get(content);
+            return new ReplaceSettings(timestampMillis, changed, version, ByteBuffer.wrap(content));
+        });
+    }
+}

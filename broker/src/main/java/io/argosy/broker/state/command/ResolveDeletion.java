@@ -1,0 +1,70 @@
+package io.argosy.broker.state.command;
+
+import io.argosy.broker.state.command.Undo.Step;
+import java.nio.ByteBuffer;
+
+/**
+ * Restores a deleted topic or consumer group, or removes it permanently. The result is an {@link Undo.Result}.
+ *
+ * @param kind {@link Kind#DELETED_TOPIC} or {@link Kind#DELETED_GROUP}
+ * @param id of the topic or consumer group
+ * @param untilMillis for {@link Step#REPLACE}: until when the replaced topic or consumer group can be restored. For
+ *     {@link Step#GONE}: the end of this deletion, so that a late entry does not end a later deletion
+ * @param stamp for a topic and {@link Step#REPLACE}: the time of its settings, see {@link ChangeTime#ofReplacement}.
+ *     For a consumer group: the lowest nonce of valid receipt handles, because older handles may belong to another
+ *     consumer group that had the name meanwhile
+ * @param name under which it is restored
+ */
+public record ResolveDeletion(
+        Kind kind, long timestampMillis, int id, Step step, long untilMillis, long stamp, String name)
+        implements Command {
+
+    public static ResolveDeletion ofTopic(
+            long timestampMillis, int topicId, Step step, long untilMillis, long changedMillis, String name) {
+        return new ResolveDeletion(
+                Kind.DELETED_TOPIC, timestampMillis, topicId, step, untilMillis, changedMillis, name);
+    }
+
+    public static ResolveDeletion ofGroup(
+            long timestampMillis, int groupId, Step step, long untilMillis, long handlesFrom, String name) {
+        return new ResolveDeletion(Kind.DELETED_GROUP, timestampMillis, groupId, step, untilMillis, handlesFrom, name);
+    }
+
+    /** Permanently removes the topic whose deletion ends at that time. */
+    public static ResolveDeletion purgeTopic(long timestampMillis, int topicId, long untilMillis) {
+        return ofTopic(timestampMillis, topicId, Step.GONE, untilMillis, 0, "");
+    }
+
+    /** Permanently removes the consumer group whose deletion ends at that time. */
+    public static ResolveDeletion purgeGroup(long timestampMillis, int groupId, long untilMillis) {
+        return ofGroup(timestampMillis, groupId, Step.GONE, untilMillis, 0, "");
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        byte[] nameBytes = Texts.encode(name);
+        ByteBuffer payload = Fixed.begin(this, 4 + 1 + 8 + 8 + 2 + nameBytes.length)
+                .putInt(id)
+                .put(step.code())
+                .putLong(untilMillis)
+                .putLong(stamp);
+        Texts.put(payload, nameBytes);
+        return payload.flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are no DELETED_TOPIC or DELETED_GROUP command of a known version */
+    public static ResolveDeletion decode(ByteBuffer payload) {
+        Kind kind = Command.kindOf(payload) == Kind.DELETED_GROUP ? Kind.DELETED_GROUP : Kind.DELETED_TOPIC;
+        return Fixed.decode(
+                payload,
+                kind,
+                (timestampMillis, rest) -> new ResolveDeletion(
+                        kind,
+                        timestampMillis,
+                        rest.getInt(),
+                        Step.ofCode(rest.get()),
+                        rest.getLong(),
+                        rest.getLong(),
+                        Texts.get(rest)));
+    }
+}

@@ -1,0 +1,195 @@
+package io.argosy.broker.state.command;
+
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/**
+ * Settings of a topic, in commands and in its row; what is empty is not said. As bytes: count (1), then for each its id
+ * (1), length (2) and value.
+ *
+ * <pre>
+ * id  value
+ *  1  what happens when the log is full (1), {@link WhenFull}
+ *  2  retention in milliseconds (8)
+ *  3  type (1), {@link TopicType}
+ *  4  permission (1), {@link TopicPermission}
+ *  5  queues (4)
+ *  6  queues that message groups are spread over, where that are fewer (4)
+ *  7  when 1, 2 or 4 were changed (8), {@link ChangeTime}; from feature level 9 on
+ *  8  in rows: it is deleted, and can come back until then (8); from feature level 9 on
+ *  9  until when the retention before counts, if it is longer (8), and that one (8), {@link OldRetention}; the same
+ * </pre>
+ *
+ * An id that this program does not know stops it. None is stored before all replicas know it.
+ */
+public record TopicSettings(
+        Optional<WhenFull> whenFull,
+        Optional<Duration> retention,
+        Optional<TopicType> type,
+        Optional<TopicPermission> permission,
+        OptionalInt queueCount,
+        OptionalInt groupQueues,
+        long changedMillis,
+        long deletedUntilMillis,
+        OldRetention oldRetention) {
+
+    private static final byte WHEN_FULL = 1;
+    private static final byte RETENTION = 2;
+    private static final byte TYPE = 3;
+    private static final byte PERMISSION = 4;
+    private static final byte QUEUE_COUNT = 5;
+    private static final byte GROUP_QUEUES = 6;
+    private static final byte CHANGED = 7;
+    private static final byte DELETED = 8;
+    private static final byte OLD_RETENTION = 9;
+    private static final int BYTES_MAX = 96;
+
+    /** Of two that were changed at the same time, those that keep more win. */
+    private static final Comparator<TopicSettings> NEWER = Comparator.comparingLong(TopicSettings::changedMillis)
+            .thenComparing(settings -> settings.retention.orElse(Duration.ZERO))
+            .thenComparing(settings -> settings.keeping(OldRetention.NONE).encode(), Arrays::compare);
+
+    /** That count at once. */
+    public TopicSettings(
+            Optional<WhenFull> whenFull,
+            Optional<Duration> retention,
+            Optional<TopicType> type,
+            Optional<TopicPermission> permission,
+            OptionalInt queueCount,
+            OptionalInt groupQueues,
+            long changedMillis) {
+        this(whenFull, retention, type, permission, queueCount, groupQueues, changedMillis, 0, OldRetention.NONE);
+    }
+
+    /** Without a time. */
+    public TopicSettings(
+            Optional<WhenFull> whenFull,
+            Optional<Duration> retention,
+            Optional<TopicType> type,
+            Optional<TopicPermission> permission,
+            OptionalInt queueCount,
+            OptionalInt groupQueues) {
+        this(whenFull, retention, type, permission, queueCount, groupQueues, 0);
+    }
+
+    /** Those of feature level 2. */
+    public TopicSettings(Optional<WhenFull> whenFull, Optional<Duration> retention) {
+        this(whenFull, retention, Optional.empty(), Optional.empty(), OptionalInt.empty(), OptionalInt.empty());
+    }
+
+    /** Nothing is said that feature level 2 does not know. */
+    public boolean isOfLevel2() {
+        return type.isEmpty()
+                && permission.isEmpty()
+                && queueCount.isEmpty()
+                && groupQueues.isEmpty()
+                && changedMillis == 0
+                && deletedUntilMillis == 0
+                && oldRetention.equals(OldRetention.NONE);
+    }
+
+    /** These, changed at that time. */
+    public TopicSettings changedAt(long millis) {
+        return new TopicSettings(
+                whenFull,
+                retention,
+                type,
+                permission,
+                queueCount,
+                groupQueues,
+                millis,
+                deletedUntilMillis,
+                oldRetention);
+    }
+
+    /** These, and what counts until a shorter retention does. */
+    public TopicSettings keeping(OldRetention old) {
+        return new TopicSettings(
+                whenFull, retention, type, permission, queueCount, groupQueues, changedMillis, deletedUntilMillis, old);
+    }
+
+    /** Something is said that all broker groups of the topic share. */
+    public boolean hasShared() {
+        return whenFull.isPresent() || retention.isPresent() || permission.isPresent();
+    }
+
+    /** Whether these win over the others; both say all that broker groups share, and no more. */
+    public boolean isNewerThan(TopicSettings other) {
+        return NEWER.compare(this, other) > 0;
+    }
+
+    public byte[] encode() {
+        ByteBuffer bytes = ByteBuffer.allocate(BYTES_MAX).position(1);
+        whenFull.ifPresent(value -> add(bytes, WHEN_FULL, 1).put(value.code()));
+        retention.ifPresent(value -> add(bytes, RETENTION, 8).putLong(value.toMillis()));
+        type.ifPresent(value -> add(bytes, TYPE, 1).put(value.code()));
+        permission.ifPresent(value -> add(bytes, PERMISSION, 1).put(value.code()));
+        queueCount.ifPresent(value -> add(bytes, QUEUE_COUNT, 4).putInt(value));
+        groupQueues.ifPresent(value -> add(bytes, GROUP_QUEUES, 4).putInt(value));
+        if (changedMillis != 0) {
+            add(bytes, CHANGED, 8).putLong(changedMillis);
+        }
+        if (deletedUntilMillis != 0) {
+            add(bytes, DELETED, 8).putLong(deletedUntilMillis);
+        }
+        if (!oldRetention.equals(OldRetention.NONE)) {
+            add(bytes, OLD_RETENTION, 16)
+                    .putLong(oldRetention.untilMillis())
+                    .putLong(oldRetention.retention().toMillis());
+        }
+        return Arrays.copyOf(bytes.array(), bytes.position());
+    }
+
+    private static ByteBuffer add(ByteBuffer bytes, byte id, int length) {
+        bytes.put(0, (byte) (bytes.get(0) + 1));
+        return bytes.put(id).putShort((short) length);
+    }
+
+    /**
+     * Reads them at the position, and moves the position past them.
+     *
+     * @throws IllegalArgumentException if one is unknown
+     */
+    public static TopicSettings decode(ByteBuffer source) {
+        Optional<WhenFull> whenFull = Optional.empty();
+        Optional<Duration> retention = Optional.empty();
+        Optional<TopicType> type = Optional.empty();
+        Optional<TopicPermission> permission = Optional.empty();
+        OptionalInt queueCount = OptionalInt.empty();
+        OptionalInt groupQueues = OptionalInt.empty();
+        long changedMillis = 0;
+        long deletedUntilMillis = 0;
+        OldRetention old = OldRetention.NONE;
+        for (int left = source.get(); left > 0; left--) {
+            byte id = source.get();
+            int length = source.getShort();
+            if (id == WHEN_FULL && length == 1) {
+                whenFull = Optional.of(WhenFull.ofCode(source.get()));
+            } else if (id == RETENTION && length == 8) {
+                retention = Optional.of(Duration.ofMillis(source.getLong()));
+            } else if (id == TYPE && length == 1) {
+                type = Optional.of(TopicType.ofCode(source.get()));
+            } else if (id == PERMISSION && length == 1) {
+                permission = Optional.of(TopicPermission.ofCode(source.get()));
+            } else if (id == QUEUE_COUNT && length == 4) {
+                queueCount = OptionalInt.of(source.getInt());
+            } else if (id == GROUP_QUEUES && length == 4) {
+                groupQueues = OptionalInt.of(source.getInt());
+            } else if (id == CHANGED && length == 8) {
+                changedMillis = source.getLong();
+            } else if (id == DELETED && length == 8) {
+                deletedUntilMillis = source.getLong();
+            } else if (id == OLD_RETENTION && length == 16) {
+                old = new OldRetention(source.getLong(), Duration.ofMillis(source.getLong()));
+            } else {
+                throw new IllegalArgumentException("unknown setting " + id + " of a topic, " + length + " bytes");
+            }
+        }
+        return new TopicSettings(
+                whenFull, retention, type, permission, queueCount, groupQueues, changedMillis, deletedUntilMillis, old);
+    }
+}

@@ -1,0 +1,173 @@
+package io.argosy.broker.state.filter;
+
+import io.argosy.broker.state.message.MessageScan;
+import io.argosy.wire.batch.BytesHash;
+import io.argosy.wire.name.AttributeRules;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Which messages of a topic a consumer wants. Equal filters want the same, and are written alike by
+ * {@link #toString()}. Immutable.
+ */
+public final class Filter {
+
+    private static final String EVERYTHING = "*";
+
+    public static final Filter ALL = new Filter(EVERYTHING, Set.of(), Optional.empty());
+
+    private static final int TAGS_MAX = 256;
+
+    /** So that the longest tag that a message can have can be asked for. */
+    private static final int TAG_CHARACTERS_MAX = AttributeRules.BYTES_MAX;
+
+    private static final String SEPARATOR = " || ";
+    private static final String ONLY_THE_STAR = "* ||";
+    private static final String SQL = "SQL ";
+
+    private final String text;
+    private final Set<String> tags;
+    private final int[] tagHashes;
+    private final Optional<SqlNode> condition;
+
+    /** A message also matches if it matches one of these. Empty unless there is a condition. */
+    private final List<Filter> alternatives;
+
+    private Filter(String text, Set<String> tags, Optional<SqlNode> condition) {
+        this(text, tags, condition, List.of());
+    }
+
+    private Filter(String text, Set<String> tags, Optional<SqlNode> condition, List<Filter> alternatives) {
+        this.alternatives = List.copyOf(alternatives);
+        this.text = text;
+        this.tags = tags;
+        this.tagHashes = tags.stream().mapToInt(BytesHash::ofTag).toArray();
+        this.condition = condition;
+    }
+
+    /**
+     * Of an expression like {@code created || paid}. {@code *} or nothing wants everything; beside others, or before
+     * {@code ||}, {@code *} is a tag.
+     *
+     * @throws IllegalFilterException if it is none
+     */
+    public static Filter ofTags(String expression) {
+        String stripped = expression.strip();
+        if (stripped.isEmpty() || stripped.equals(EVERYTHING)) {
+            return ALL;
+        }
+        if (expression.length() > TAG_CHARACTERS_MAX) {
+            throw new IllegalFilterException("the tag expression has " + expression.length() + " characters, at most "
+                    + TAG_CHARACTERS_MAX + " are allowed");
+        }
+        Set<String> tags = new TreeSet<>();
+        for (String part : stripped.split("\\|\\|", -1)) {
+            tags.add(part.strip());
+        }
+        tags.remove("");
+        if (tags.isEmpty() || tags.stream().anyMatch(tag -> tag.indexOf('|') >= 0)) {
+            throw new IllegalFilterException("tags must be separated by ||, as in 'created || paid'; got: " + stripped);
+        }
+        if (tags.size() > TAGS_MAX) {
+            throw new IllegalFilterException(tags.size() + " tags, at most " + TAGS_MAX + " are allowed");
+        }
+        if (stripped.equals(String.join("", tags)) && !stripped.equals(expression)) {
+            // A single tag may be meant with the blanks around it: messages can have such tags.
+            tags.add(expression);
+            return new Filter(expression, Set.copyOf(tags), Optional.empty());
+        }
+        String text = String.join(SEPARATOR, tags);
+        return new Filter(text.equals(EVERYTHING) ? ONLY_THE_STAR : text, Set.copyOf(tags), Optional.empty());
+    }
+
+    /**
+     * Of a condition like {@code region = 'eu' AND amount > 100}.
+     *
+     * @throws IllegalFilterException if it is none
+     */
+    public static Filter ofSql(String condition) {
+        String stripped = condition.strip();
+        if (stripped.isEmpty() || stripped.equals("*")) {
+            return ALL;
+        }
+        return new Filter(SQL + stripped, Set.of(), Optional.of(SqlParser.parse(stripped)));
+    }
+
+    /**
+     * Returns a filter that matches the messages of this SQL92 filter and those of the others. The result is only for
+     * matching: its {@link #expression()} cannot be parsed.
+     */
+    public Filter or(List<Filter> others) {
+        if (condition.isEmpty()) {
+            throw new IllegalStateException("not a SQL92 filter: " + text);
+        }
+        return others.isEmpty() ? this : new Filter(text + " or " + others, tags, condition, others);
+    }
+
+    public boolean isAll() {
+        return tags.isEmpty() && condition.isEmpty();
+    }
+
+    public boolean isOfSql() {
+        return condition.isPresent();
+    }
+
+    /** What {@link #ofTags} or {@link #ofSql} make the same filter of. */
+    public String expression() {
+        return condition.isPresent() ? text.substring(SQL.length()) : text;
+    }
+
+    /** Whether tag hashes are enough to pass over most messages that it does not want. */
+    public boolean isOfTags() {
+        return !tags.isEmpty();
+    }
+
+    /** Whether a message whose tag has this hash may be wanted; only the message itself tells for certain. */
+    public boolean mayMatch(int tagHash) {
+        if (tags.isEmpty()) {
+            return true;
+        }
+        for (int wanted : tagHashes) {
+            if (wanted == tagHash) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    public boolean matches(MessageScan message) {
+        if (isAll()) {
+            return true;
+        }
+        for (Filter alternative : alternatives) {
+            if (alternative.matches(message)) {
+                return true;
+            }
+        }
+        return condition.isPresent()
+                ? holds(condition.get(), Properties.of(message))
+                : message.tag().filter(tags::contains).isPresent();
+    }
+
+    static boolean holds(SqlNode condition, Properties message) {
+        return condition.evaluate(message) instanceof Boolean truth && truth;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof Filter that && text.equals(that.text);
+    }
+
+    @Override
+    public int hashCode() {
+        return text.hashCode();
+    }
+
+    /** As its consumer wrote it, but for blanks and the order of tags. */
+    @Override
+    public String toString() {
+        return text;
+    }
+}

@@ -1,0 +1,278 @@
+package io.argosy.broker.state.filter;
+
+import io.argosy.broker.state.filter.SqlLexer.Kind;
+import io.argosy.broker.state.filter.SqlLexer.Token;
+import io.argosy.broker.state.filter.SqlNode.Order;
+import io.argosy.broker.state.filter.SqlNode.Part;
+import java.math.BigDecimal;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Reads a condition. From the loosest to the tightest:
+ *
+ * <pre>
+ * OR
+ * AND
+ * =  &lt;&gt;  IS [NOT] NULL
+ * &gt;  &gt;=  &lt;  &lt;=  [NOT] BETWEEN  [NOT] IN  [NOT] CONTAINS | STARTSWITH | ENDSWITH
+ * +  -  NOT
+ * </pre>
+ *
+ * So {@code NOT a = 'x'} is {@code (NOT a) = 'x'}, as on the official server.
+ */
+final class SqlParser {
+
+    static final int LENGTH_MAX = 4096;
+    static final int NODES_MAX = 256;
+    static final int DEPTH_MAX = 32;
+
+    private final List<Token> tokens;
+    private int at;
+    private int nodes;
+    private int depth;
+
+    private SqlParser(List<Token> tokens) {
+        this.tokens = tokens;
+    }
+
+    static SqlNode parse(String condition) {
+        if (condition.length() > LENGTH_MAX) {
+            throw new IllegalFilterException(
+                    "the condition has " + condition.length() + " characters, at most " + LENGTH_MAX + " are allowed");
+        }
+        SqlParser parser = new SqlParser(SqlLexer.tokens(condition));
+        SqlNode root = parser.truth(parser.or());
+        if (parser.current().kind() != Kind.END) {
+            throw parser.unexpected("AND, OR or the end");
+        }
+        return root;
+    }
+
+    private SqlNode or() {
+        SqlNode left = and();
+        while (accept("OR")) {
+            left = node(new SqlNode.Or(truth(left), truth(and())));
+        }
+        return left;
+    }
+
+    private SqlNode and() {
+        SqlNode left = equality();
+        while (accept("AND")) {
+            left = node(new SqlNode.And(truth(left), truth(equality())));
+        }
+        return left;
+    }
+
+    private SqlNode equality() {
+        SqlNode left = comparison();
+        while (true) {
+            if (accept("=")) {
+                left = equal(left, comparison());
+            } else if (accept("<>")) {
+                left = node(new SqlNode.Not(equal(left, comparison())));
+            } else if (accept("IS")) {
+                boolean negated = accept("NOT");
+                expect("NULL");
+                SqlNode isNull = node(new SqlNode.IsNull(left));
+                left = negated ? node(new SqlNode.Not(isNull)) : isNull;
+            } else {
+                return left;
+            }
+        }
+    }
+
+    private SqlNode equal(SqlNode left, SqlNode right) {
+        for (SqlNode side : List.of(left, right)) {
+            if (side instanceof SqlNode.Constant constant && constant.value() == SqlNode.Unknown.UNKNOWN) {
+                throw illegal("NULL cannot be compared: write IS NULL or IS NOT NULL");
+            }
+        }
+        return node(new SqlNode.Equal(left, right));
+    }
+
+    private SqlNode comparison() {
+        SqlNode left = unary();
+        while (true) {
+            Token operator = current();
+            if (accept(">")) {
+                left = ordered(left, Order.GREATER, unary());
+            } else if (accept(">=")) {
+                left = ordered(left, Order.GREATER_OR_EQUAL, unary());
+            } else if (accept("<")) {
+                left = ordered(left, Order.LESS, unary());
+            } else if (accept("<=")) {
+                left = ordered(left, Order.LESS_OR_EQUAL, unary());
+            } else {
+                boolean negated = operator.is("NOT");
+                String word = (negated ? tokens.get(at + 1) : operator).text();
+                switch (word) {
+                    case "BETWEEN" -> {
+                        at += negated ? 2 : 1;
+                        left = between(left, negated);
+                    }
+                    case "IN" -> {
+                        at += negated ? 2 : 1;
+                        left = in(left, negated);
+                    }
+                    case "CONTAINS", "STARTSWITH", "ENDSWITH" -> {
+                        at += negated ? 2 : 1;
+                        left = node(new SqlNode.PartOf(left, Part.valueOf(word), text(), negated));
+                    }
+                    default -> {
+                        return left;
+                    }
+                }
+            }
+        }
+    }
+
+    private SqlNode ordered(SqlNode left, Order order, SqlNode right) {
+        for (SqlNode side : List.of(left, right)) {
+            if (side.isTruth() || (side instanceof SqlNode.Constant constant && constant.value() instanceof String)) {
+                throw illegal("only numbers and properties can be compared with <, <=, > or >=");
+            }
+        }
+        return node(new SqlNode.Ordered(left, order, right));
+    }
+
+    private SqlNode between(SqlNode value, boolean negated) {
+        SqlNode low = unary();
+        expect("AND");
+        SqlNode high = unary();
+        if (negated) {
+            return node(new SqlNode.Or(ordered(value, Order.LESS, low), ordered(value, Order.GREATER, high)));
+        }
+        SqlNode range = node(new SqlNode.And(
+                ordered(value, Order.GREATER_OR_EQUAL, low), ordered(value, Order.LESS_OR_EQUAL, high)));
+        if (low instanceof SqlNode.Constant first
+                && high instanceof SqlNode.Constant second
+                && first.value() instanceof BigDecimal from
+                && second.value() instanceof BigDecimal to
+                && from.compareTo(to) > 0) {
+            throw illegal("there is no value between " + first.value() + " and " + second.value());
+        }
+        return range;
+    }
+
+    private SqlNode in(SqlNode left, boolean negated) {
+        if (!(left instanceof SqlNode.Property property)) {
+            throw illegal("IN must follow a property name");
+        }
+        Set<String> texts = new LinkedHashSet<>();
+        expect("(");
+        do {
+            texts.add(text());
+            node(left);
+        } while (accept(","));
+        expect(")");
+        return node(new SqlNode.In(property, texts, negated));
+    }
+
+    private SqlNode unary() {
+        if (++depth > DEPTH_MAX) {
+            throw new IllegalFilterException("the condition is nested deeper than " + DEPTH_MAX);
+        }
+        SqlNode found;
+        if (accept("+")) {
+            found = unary();
+        } else if (accept("-")) {
+            found = node(new SqlNode.Negative(unary()));
+        } else if (accept("NOT")) {
+            found = node(new SqlNode.Not(truth(unary())));
+        } else {
+            found = primary();
+        }
+        depth--;
+        return found;
+    }
+
+    private SqlNode primary() {
+        Token token = current();
+        if (accept("(")) {
+            SqlNode inner = or();
+            expect(")");
+            return inner;
+        }
+        Object value = switch (token.kind()) {
+            case WORD -> token;
+            case TEXT -> token.text();
+            case WHOLE, DECIMAL -> number(token);
+            default -> {
+                if (token.is("TRUE") || token.is("FALSE")) {
+                    yield token.is("TRUE");
+                } else if (token.is("NULL")) {
+                    yield SqlNode.Unknown.UNKNOWN;
+                }
+                throw unexpected("a property, a string in single quotes or a number");
+            }
+        };
+        at++;
+        return node(value == token ? new SqlNode.Property(token.text()) : new SqlNode.Constant(value));
+    }
+
+    private static BigDecimal number(Token token) {
+        try {
+            return new BigDecimal(token.text());
+        } catch (NumberFormatException tooLarge) {
+            throw new IllegalFilterException(
+                    "the exponent of " + token.text() + " is too large, at character " + token.position());
+        }
+    }
+
+    private String text() {
+        Token token = current();
+        if (token.kind() != Kind.TEXT) {
+            throw unexpected("a string in single quotes");
+        }
+        at++;
+        return token.text();
+    }
+
+    private SqlNode truth(SqlNode node) {
+        if (node instanceof SqlNode.Property property) {
+            return new SqlNode.Cast(property);
+        }
+        if (!node.isTruth()) {
+            throw illegal("expected a condition, found a value");
+        }
+        return node;
+    }
+
+    private SqlNode node(SqlNode node) {
+        if (++nodes > NODES_MAX) {
+            throw new IllegalFilterException("the condition has more than " + NODES_MAX + " parts");
+        }
+        return node;
+    }
+
+    private Token current() {
+        return tokens.get(at);
+    }
+
+    private boolean accept(String keywordOrSymbol) {
+        if (current().is(keywordOrSymbol)) {
+            at++;
+            return true;
+        }
+        return false;
+    }
+
+    private void expect(String keywordOrSymbol) {
+        if (!accept(keywordOrSymbol)) {
+            throw unexpected(keywordOrSymbol);
+        }
+    }
+
+    private IllegalFilterException unexpected(String expected) {
+        Token token = current();
+        String found = token.kind() == Kind.END ? "the end" : "'" + token.text() + "'";
+        return illegal("expected " + expected + ", found " + found);
+    }
+
+    private IllegalFilterException illegal(String what) {
+        return new IllegalFilterException(what + ", at character " + current().position());
+    }
+}

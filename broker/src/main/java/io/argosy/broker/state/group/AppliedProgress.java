@@ -1,0 +1,855 @@
+package io.argosy.broker.state.group;
+
+import io.argosy.broker.state.command.ChangeTime;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConfigureGroup;
+import io.argosy.broker.state.command.GroupSettings;
+import io.argosy.broker.state.command.KeepFilters;
+import io.argosy.broker.state.command.KeptFilter;
+import io.argosy.broker.state.command.Release;
+import io.argosy.broker.state.command.ResolveDeletion;
+import io.argosy.broker.state.command.SpreadTopic.Reader;
+import io.argosy.broker.state.command.Undo;
+import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
+import io.argosy.broker.state.group.ProgressStore.StoredGroup;
+import io.argosy.broker.state.group.ProgressStore.StoredQueue;
+import io.argosy.broker.state.queue.QueueEnds;
+import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.raft.Entry;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The groups and their progress as applied on this replica: in memory, and through the applier's batch in the store.
+ *
+ * <p>Changed by the applier thread alone. Readers (a leader that begins its term, operators) copy under the same lock;
+ * a queue of tasks to the applier would make them wait for its disk writes.
+ */
+public final class AppliedProgress implements GroupViews, CommandApplier {
+
+    private static final int DELETIONS_MAX = 1000;
+
+    /** For push consumers to finish what they have of a topic that comes back. Replicas must agree on it. */
+    private static final long AFTER_RETURN_MILLIS = 30_000;
+
+    private final Map<String, Group> groups = new TreeMap<>();
+    /** Deleted ones that can come back, by id. Nothing but the end of a topic changes them. */
+    private final Map<Integer, Group> hidden = new TreeMap<>();
+
+    private final IntPredicate topicExists;
+    private final IntPredicate topicShown;
+    private final QueueEnds ends;
+    private final BooleanSupplier ackTimeoutsOn;
+    private int lastGroupId;
+    /** The id of the first group that was created with acknowledgement timeouts on; 0 if there is none. Ids ascend. */
+    private int firstAtLevel11;
+    /** For groups that are created from now on. */
+    private long handlesFrom;
+
+    // Since this replica started, and so of no account for what an entry does.
+    private long settingsChanges;
+    /** The last groups that were deleted, each with the time of its settings. */
+    private final Map<String, Long> deletions = new LinkedHashMap<>();
+
+    // What the entries since the last batch changed; applier thread only.
+    private final Set<AppliedQueue> touched = new LinkedHashSet<>();
+    private final Set<Group> unwritten = new LinkedHashSet<>();
+    private final Set<Group> refiltered = new LinkedHashSet<>();
+    private final Set<Integer> deletedTopics = new LinkedHashSet<>();
+    /** Rows that are no longer where they were. */
+    private final List<StoredGroup> vacated = new ArrayList<>();
+
+    private final List<Integer> ended = new ArrayList<>();
+    private final Set<Forgotten> forgotten = new LinkedHashSet<>();
+    private boolean firstAtLevel11Unwritten;
+
+    private record Forgotten(int groupId, int topicId) {}
+
+    /** Where no deleted topic can come back, and all features are on. */
+    public AppliedProgress(StateStore store, IntPredicate topicExists, QueueEnds ends) {
+        this(store, topicExists, topicId -> true, ends, () -> true);
+    }
+
+    /**
+     * Loads what the store holds.
+     *
+     * @param topicExists by topic id, as of the entry that is being applied; also a deleted one that can come back
+     * @param topicShown not those: they make no lag, and no message of them fails
+     * @param ends for what operators see
+     * @param ackTimeoutsOn whether the feature level has acknowledgement timeouts, as of the entry that is being applied
+     */
+    public AppliedProgress(
+            StateStore store,
+            IntPredicate topicExists,
+            IntPredicate topicShown,
+            QueueEnds ends,
+            BooleanSupplier ackTimeoutsOn) {
+        this.ackTimeoutsOn = ackTimeoutsOn;
+        this.topicExists = topicExists;
+        this.topicShown = topicShown;
+        this.ends = ends;
+        load(store);
+    }
+
+    @Override
+    public synchronized void reload(StateStore store) {
+        groups.clear();
+        lastGroupId = 0;
+        touched.clear();
+        unwritten.clear();
+        refiltered.clear();
+        deletedTopics.clear();
+        hidden.clear();
+        vacated.clear();
+        ended.clear();
+        forgotten.clear();
+        firstAtLevel11Unwritten = false;
+        settingsChanges++;
+        load(store);
+    }
+
+    private void load(StateStore store) {
+        ProgressStore.Memory memory = ProgressStore.loadMemory(store);
+        lastGroupId = memory.lastGroupId();
+        handlesFrom = memory.handlesFrom();
+        firstAtLevel11 = ProgressStore.loadFirstAtLevel11(store);
+        for (StoredGroup stored : ProgressStore.loadGroups(store)) {
+            Group group = new Group(stored);
+            if (stored.deletedUntilMillis() == 0) {
+                groups.put(stored.name(), group);
+            } else {
+                hidden.put(stored.groupId(), group);
+            }
+            lastGroupId = Math.max(lastGroupId, stored.groupId());
+            ProgressStore.loadProgress(
+                    store,
+                    stored.groupId(),
+                    (queue, progress) -> group.topics
+                            .computeIfAbsent(queue.topicId(), topic -> new TreeMap<>())
+                            .put(queue.queueId(), new AppliedQueue(queue, progress)),
+                    group.filters::put);
+        }
+    }
+
+    @Override
+    public Set<Command.Kind> kinds() {
+        return Set.of(
+                Command.Kind.CONSUME,
+                Command.Kind.DELETE_GROUP,
+                Command.Kind.DELETED_GROUP,
+                Command.Kind.FORGET_TOPIC,
+                Command.Kind.CONFIGURE_GROUP,
+                Command.Kind.KEEP_FILTERS);
+    }
+
+    @Override
+    public Object sequence(Entry entry, ByteBuffer payload, long entryTimeMillis) {
+        switch (Command.kindOf(payload)) {
+            case DELETE_GROUP -> delete(DeleteGroup.decode(payload));
+            case DELETED_GROUP -> {
+                return afterDeletion(ResolveDeletion.decode(payload), entryTimeMillis);
+            }
+            case FORGET_TOPIC -> forget(ForgetTopic.decode(payload));
+            case CONFIGURE_GROUP -> configure(ConfigureGroup.decode(payload), entryTimeMillis);
+            case KEEP_FILTERS -> keep(KeepFilters.decode(payload));
+            default -> apply(ConsumeCommand.decode(payload), entryTimeMillis);
+        }
+        return NO_RESULT;
+    }
+
+    private synchronized void configure(ConfigureGroup command, long entryTimeMillis) {
+        boolean isNew = !groups.containsKey(command.name());
+        if (isNew) {
+            create(command.name(), entryTimeMillis);
+        }
+        Group group = Objects.requireNonNull(groups.get(command.name()));
+        StoredGroup old = group.stored;
+        GroupSettings said = command.settings();
+        if (command.copy() && !said.isNewerThan(old.settings())) {
+            return;
+        }
+        GroupSettings settings = command.copy()
+                ? said
+                : old.settings()
+                        .changedBy(said)
+                        .changedAt(ChangeTime.after(
+                                old.settings().changedMillis(), said.changedMillis(), entryTimeMillis));
+        group.stored = new StoredGroup(old.name(), old.groupId(), old.createdMillis(), old.handlesFrom(), settings);
+        group.onlyCopied = command.copy() && (isNew || group.onlyCopied);
+        settingsChanges++;
+        unwritten.add(group);
+    }
+
+    /** Rises with each change of settings, while this replica runs. */
+    public synchronized long settingsChanges() {
+        return settingsChanges;
+    }
+
+    /**
+     * Whether the settings that another broker group has are worth a copy. A deletion reaches the broker groups one
+     * after the other, and the last one must not bring the consumer group back to the first.
+     */
+    public synchronized boolean wants(String name, GroupSettings theirs, long nowMillis) {
+        return groups.containsKey(name)
+                ? theirs.isNewerThan(settings(name))
+                : theirs.matter(nowMillis) && theirs.changedMillis() > deletions.getOrDefault(name, -1L);
+    }
+
+    /** Whether the group came as a copy a while ago, and no operator has created it here: one may be about to. */
+    public synchronized boolean isOnlyCopied(String name) {
+        Group group = groups.get(name);
+        return group != null && group.onlyCopied;
+    }
+
+    /** The readers begin with the first message of a new topic. On the applier thread. */
+    public synchronized void topicSpread(int topicId, int queueCount, List<Reader> readers, long entryTimeMillis) {
+        for (Reader reader : readers) {
+            ProgressChange start = reader.pulls() ? new ProgressChange.PullCommitted(0) : new ProgressChange.Opened(0);
+            List<QueueChange> changes = IntStream.range(0, queueCount)
+                    .mapToObj(queueId -> new QueueChange(new QueueRef(reader.group(), topicId, queueId), start))
+                    .toList();
+            apply(new ConsumeCommand(entryTimeMillis, List.of(reader.group()), changes), entryTimeMillis);
+            keep(new KeepFilters(entryTimeMillis, reader.group(), topicId, reader.filters()));
+        }
+    }
+
+    /** The groups that have progress in the topic, sorted by name. */
+    public synchronized List<Reader> readers(int topicId) {
+        List<Reader> readers = new ArrayList<>();
+        groups.forEach((name, group) -> {
+            Map<Integer, AppliedQueue> queues = group.topics.getOrDefault(topicId, Map.of());
+            if (!queues.isEmpty()) {
+                boolean pulls = queues.values().stream().noneMatch(queue -> queue.progress.opened());
+                readers.add(new Reader(name, pulls, keptFilters(name, topicId)));
+            }
+        });
+        return readers;
+    }
+
+    /** Ids of the topics in which the group's consumers have received, and not only pulled; ascending. */
+    public synchronized List<Integer> receivedTopics(String name) {
+        return Optional.ofNullable(groups.get(name)).map(group -> group.topics).orElse(Map.of()).entrySet().stream()
+                .filter(topic -> topic.getValue().values().stream().anyMatch(queue -> queue.progress.opened()))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    /** Whether the group has progress in the topic. */
+    public synchronized boolean hasBegun(String name, int topicId) {
+        Group group = groups.get(name);
+        return group != null && group.topics.containsKey(topicId);
+    }
+
+    private synchronized void keep(KeepFilters command) {
+        Group group = groups.get(command.group());
+        if (group != null && topicExists.test(command.topicId())) {
+            List<KeptFilter> changed =
+                    KeptFilters.changed(group.filters.getOrDefault(command.topicId(), List.of()), command.filters());
+            group.filters.put(command.topicId(), changed);
+            group.refiltered.add(command.topicId());
+            refiltered.add(group);
+        }
+    }
+
+    /** Filters of the group in the topic that may count although no consumer has them. */
+    @Override
+    public synchronized List<KeptFilter> keptFilters(String name, int topicId) {
+        return Optional.ofNullable(groups.get(name))
+                .map(group -> group.filters.getOrDefault(topicId, List.of()))
+                .orElse(List.of());
+    }
+
+    @Override
+    public synchronized GroupSettings settings(String name) {
+        return Optional.ofNullable(groups.get(name))
+                .map(group -> group.stored.settings())
+                .orElse(GroupSettings.NONE);
+    }
+
+    /** Returns whether the feature level has acknowledgement timeouts. */
+    public boolean hasAckTimeouts() {
+        return ackTimeoutsOn.getAsBoolean();
+    }
+
+    /**
+     * Returns the acknowledgement timeout in force. Groups from before the feature keep the longest one by default, so
+     * that an upgrade causes no duplicates; so do FIFO topics, where an expired lease can break the order.
+     */
+    public synchronized Duration ackTimeout(String name, boolean fifo) {
+        Group group = groups.get(name);
+        boolean predatesFeature = group == null
+                ? !ackTimeoutsOn.getAsBoolean()
+                : firstAtLevel11 == 0 || group.stored.groupId() < firstAtLevel11;
+        return settings(name)
+                .ackTimeout()
+                .orElse(fifo || predatesFeature ? GroupSettings.ACK_TIMEOUT_MAX : GroupSettings.ACK_TIMEOUT_DEFAULT);
+    }
+
+    /**
+     * The message goes to the dead letters: acknowledged for the group, if its lease has not changed since that was
+     * decided.
+     *
+     * @return whether it was
+     */
+    public synchronized boolean bury(Release.Settled settled, long entryTimeMillis) {
+        Group group = groups.get(settled.group());
+        Optional<AppliedQueue> queue = leasedQueue(settled);
+        if (group != null && queue.isPresent()) {
+            queue.get().apply(new ProgressChange.Acked(settled.offset(), 1), entryTimeMillis, ends);
+            group.changes++;
+            touched.add(queue.get());
+        }
+        return queue.isPresent();
+    }
+
+    /** Whether {@link #bury} would do it. */
+    public synchronized boolean stands(Release.Settled settled) {
+        return leasedQueue(settled).isPresent();
+    }
+
+    private Optional<AppliedQueue> leasedQueue(Release.Settled settled) {
+        return Optional.ofNullable(groups.get(settled.group()))
+                .map(group ->
+                        group.topics.getOrDefault(settled.topicId(), Map.of()).get(settled.queueId()))
+                .filter(queue -> queue.progress
+                        .lease(settled.offset())
+                        .filter(lease -> lease.nonce() == settled.nonce())
+                        .isPresent());
+    }
+
+    private synchronized void delete(DeleteGroup command) {
+        Group group = groups.remove(command.name());
+        if (group == null) {
+            return;
+        }
+        handlesFrom = Math.max(handlesFrom, command.handlesFrom());
+        if (command.untilMillis() == 0) {
+            end(group);
+        } else {
+            move(group, group.stored.deletedUntil(command.untilMillis()));
+            hidden.put(group.stored.groupId(), group);
+            if (hidden.size() > Undo.DELETED_MAX) {
+                end(Collections.min(
+                        hidden.values(), Comparator.comparingLong(each -> each.stored.deletedUntilMillis())));
+            }
+        }
+        deletions.remove(command.name());
+        deletions.put(command.name(), group.stored.settings().changedMillis());
+        if (deletions.size() > DELETIONS_MAX) {
+            deletions.remove(deletions.keySet().iterator().next());
+        }
+    }
+
+    /** For good. */
+    private void end(Group group) {
+        hidden.remove(group.stored.groupId());
+        group.topics.values().forEach(queues -> touched.removeAll(queues.values()));
+        unwritten.remove(group);
+        refiltered.remove(group);
+        vacated.add(group.stored);
+        ended.add(group.stored.groupId());
+    }
+
+    /** Its row gets another key; its progress hangs on the id, and stays. */
+    private void move(Group group, StoredGroup to) {
+        vacated.add(group.stored);
+        group.stored = to;
+        unwritten.add(group);
+    }
+
+    private synchronized Undo.Result afterDeletion(ResolveDeletion command, long entryTimeMillis) {
+        Group group = hidden.get(command.id());
+        Group other = groups.get(command.name());
+        if (group == null) {
+            return other != null && other.stored.groupId() == command.id() ? Undo.Result.DONE : Undo.Result.MISSING;
+        }
+        StoredGroup old = group.stored;
+        if (command.step() == Undo.Step.GONE) {
+            if (old.deletedUntilMillis() != command.untilMillis()) {
+                return Undo.Result.MISSING;
+            }
+            end(group);
+            return Undo.Result.DONE;
+        }
+        if (other != null && command.step() == Undo.Step.BACK) {
+            return Undo.Result.NAME_TAKEN;
+        }
+        hidden.remove(old.groupId());
+        GroupSettings settings = old.settings();
+        if (command.step() == Undo.Step.REPLACE) {
+            settings = settings.changedAt(ChangeTime.ofReplacement(
+                    settings.changedMillis(), settings(command.name()).changedMillis(), entryTimeMillis));
+            delete(new DeleteGroup(command.timestampMillis(), command.name(), command.stamp(), command.untilMillis()));
+        }
+        move(group, new StoredGroup(command.name(), old.groupId(), old.createdMillis(), command.stamp(), settings));
+        groups.put(command.name(), group);
+        group.changes++;
+        settingsChanges++;
+        return Undo.Result.DONE;
+    }
+
+    /**
+     * A deleted group that can come back.
+     *
+     * @param topicIds in which it has progress
+     */
+    public record Deleted(String name, int groupId, long untilMillis, List<Integer> topicIds) {}
+
+    /** Sorted by id. */
+    public synchronized List<Deleted> deleted() {
+        return hidden.values().stream()
+                .map(group -> new Deleted(
+                        group.stored.name(),
+                        group.stored.groupId(),
+                        group.stored.deletedUntilMillis(),
+                        List.copyOf(group.topics.keySet())))
+                .toList();
+    }
+
+    private Stream<Group> stored() {
+        return Stream.concat(groups.values().stream(), hidden.values().stream());
+    }
+
+    private synchronized void forget(ForgetTopic command) {
+        Group group = groups.get(command.group());
+        if (group != null) {
+            forget(group, command.topicId());
+            forgotten.add(new Forgotten(group.stored.groupId(), command.topicId()));
+        }
+    }
+
+    private void forget(Group group, int topicId) {
+        Optional.ofNullable(group.topics.remove(topicId)).ifPresent(queues -> touched.removeAll(queues.values()));
+        group.filters.remove(topicId);
+        group.refiltered.remove(topicId);
+    }
+
+    synchronized void apply(ConsumeCommand command, long entryTimeMillis) {
+        for (String name : command.groups()) {
+            if (!groups.containsKey(name)) {
+                create(name, entryTimeMillis);
+            }
+        }
+        for (QueueChange change : command.changes()) {
+            // A leader may not have heard of a deletion yet: what it still says would stay for ever.
+            if (topicExists.test(change.queue().topicId())) {
+                AppliedQueue queue = queue(change.queue());
+                queue.apply(change.change(), entryTimeMillis, ends);
+                Optional.ofNullable(groups.get(change.queue().group())).ifPresent(group -> group.changes++);
+                touched.add(queue);
+            }
+        }
+    }
+
+    @Override
+    public synchronized void index(StateStore.Batch batch) {
+        // First what is gone: the name may be in use again, with another id.
+        vacated.forEach(group -> ProgressStore.deleteRow(batch, group));
+        ended.forEach(groupId -> ProgressStore.deleteProgress(batch, groupId));
+        if (!vacated.isEmpty()) {
+            ProgressStore.putMemory(batch, new ProgressStore.Memory(lastGroupId, handlesFrom));
+        }
+        vacated.clear();
+        ended.clear();
+        unwritten.forEach(group -> ProgressStore.putGroup(batch, group.stored));
+        if (firstAtLevel11Unwritten) {
+            ProgressStore.putFirstAtLevel11(batch, firstAtLevel11);
+            firstAtLevel11Unwritten = false;
+        }
+        for (int topicId : deletedTopics) {
+            stored().forEach(group -> ProgressStore.deleteTopic(batch, group.stored.groupId(), topicId));
+        }
+        forgotten.forEach(each -> ProgressStore.deleteTopic(batch, each.groupId, each.topicId));
+        forgotten.clear();
+        touched.forEach(queue -> queue.persist(batch));
+        refiltered.forEach(group -> group.persistFilters(batch));
+        refiltered.clear();
+        unwritten.clear();
+        touched.clear();
+        deletedTopics.clear();
+    }
+
+    /** Forgets what groups did in a topic that is gone for good; its id is never used again. On the applier thread. */
+    public synchronized void topicDeleted(int topicId) {
+        stored().forEach(group -> forget(group, topicId));
+        deletedTopics.add(topicId);
+    }
+
+    /**
+     * Takes back what push consumers hold of a topic that was deleted; that is no attempt. Their acknowledgements were
+     * refused meanwhile, and they would keep these messages for hours. On the applier thread.
+     */
+    public synchronized void topicReturned(int topicId, long entryTimeMillis) {
+        long untilMillis = entryTimeMillis + AFTER_RETURN_MILLIS;
+        for (Group group : groups.values()) {
+            for (AppliedQueue queue :
+                    group.topics.getOrDefault(topicId, Map.of()).values()) {
+                new TreeMap<>(queue.progress.leases()).forEach((offset, lease) -> {
+                    if (lease.autoRenew() && lease.visibleAtMillis() > untilMillis) {
+                        Lease shorter = lease.isStale() ? lease.visibleAt(untilMillis) : lease.over(false, untilMillis);
+                        queue.apply(new ProgressChange.Leased(offset, 1, shorter), entryTimeMillis, ends);
+                        touched.add(queue);
+                    }
+                });
+            }
+        }
+    }
+
+    /** Receipt handles whose nonce is below this are of an earlier group of the name. */
+    public synchronized long handlesFrom(String group) {
+        return Optional.ofNullable(groups.get(group))
+                .map(known -> known.stored.handlesFrom())
+                .orElse(handlesFrom);
+    }
+
+    /** Differs after each change of the group's progress; 0 if there is no such group. */
+    public synchronized long changes(String group) {
+        return Optional.ofNullable(groups.get(group))
+                .map(known -> known.changes)
+                .orElse(0L);
+    }
+
+    /**
+     * Whether the group has had messages that are still stored: it would get them again if its progress were forgotten.
+     */
+    public boolean hadWhatIsStored(String name) {
+        // Looked up without the lock, which the applier needs: the store may have to be asked.
+        Map<QueueRef, Long> stored = new HashMap<>();
+        firstUnread(name)
+                .keySet()
+                .forEach(queue -> stored.put(queue, ends.minOffset(queue.topicId(), queue.queueId())));
+        synchronized (this) {
+            return Optional.ofNullable(groups.get(name)).map(group -> group.topics).orElse(Map.of()).entrySet().stream()
+                    .anyMatch(topic -> topic.getValue().entrySet().stream()
+                            .anyMatch(queue -> queue.getValue()
+                                    .progress
+                                    .knowsAnyFrom(stored.getOrDefault(
+                                            new QueueRef(name, topic.getKey(), queue.getKey()), 0L))));
+        }
+    }
+
+    /** Returns the entry time at which the group was created; 0 if there is no such group. */
+    public synchronized long createdMillis(String group) {
+        return Optional.ofNullable(groups.get(group))
+                .map(known -> known.stored.createdMillis())
+                .orElse(0L);
+    }
+
+    public synchronized boolean exists(String group) {
+        return groups.containsKey(group);
+    }
+
+    /** Copies of the progress of a group in the queues of a topic, by queue id; queues without progress are absent. */
+    public synchronized Map<Integer, QueueProgress> copyOf(String group, int topicId) {
+        Map<Integer, QueueProgress> copies = new TreeMap<>();
+        Optional.ofNullable(groups.get(group))
+                .map(known -> known.topics.getOrDefault(topicId, Map.of()))
+                .orElse(Map.of())
+                .forEach((queueId, queue) -> copies.put(queueId, new QueueProgress(queue.progress)));
+        return copies;
+    }
+
+    public synchronized Optional<QueueProgress> copyOf(QueueRef queue) {
+        return Optional.ofNullable(groups.get(queue.group()))
+                .map(group ->
+                        group.topics.getOrDefault(queue.topicId(), Map.of()).get(queue.queueId()))
+                .map(applied -> new QueueProgress(applied.progress));
+    }
+
+    public synchronized OptionalLong pullOffset(QueueRef queue) {
+        return Optional.ofNullable(groups.get(queue.group()))
+                .map(group ->
+                        group.topics.getOrDefault(queue.topicId(), Map.of()).get(queue.queueId()))
+                .map(applied -> applied.progress.pullOffset())
+                .orElse(OptionalLong.empty());
+    }
+
+    @Override
+    public synchronized List<String> groups() {
+        return List.copyOf(groups.keySet());
+    }
+
+    @Override
+    public Optional<GroupView> group(String name) {
+        // Looked up without the lock, which the applier needs: the store may have to be asked.
+        Map<QueueRef, Range> readable = new HashMap<>();
+        firstUnread(name).forEach((queue, unread) -> {
+            if (topicShown.test(queue.topicId())) {
+                readable.put(queue, readable(queue, unread));
+            }
+        });
+        return view(name, readable);
+    }
+
+    /** Offsets that can still be read and that the group may not have read yet. */
+    private record Range(long first, long end) {}
+
+    private Range readable(QueueRef queue, long firstUnread) {
+        long end = ends.maxOffset(queue.topicId(), queue.queueId());
+        return new Range(end > firstUnread ? ends.minOffset(queue.topicId(), queue.queueId()) : firstUnread, end);
+    }
+
+    private synchronized Map<QueueRef, Long> firstUnread(String name) {
+        Map<QueueRef, Long> unread = new HashMap<>();
+        Optional.ofNullable(groups.get(name))
+                .map(group -> group.topics)
+                .orElse(Map.of())
+                .forEach((topicId, byQueue) -> byQueue.forEach((queueId, queue) ->
+                        unread.put(new QueueRef(name, topicId, queueId), queue.progress.firstUnread())));
+        return unread;
+    }
+
+    private synchronized Optional<GroupView> view(String name, Map<QueueRef, Range> readable) {
+        Group group = groups.get(name);
+        if (group == null) {
+            return Optional.empty();
+        }
+        List<QueueView> queues = new ArrayList<>();
+        Map<String, Long> clients = new HashMap<>();
+        group.topics.forEach((topicId, byQueue) -> byQueue.forEach((queueId, queue) -> {
+            Range range = readable.get(new QueueRef(name, topicId, queueId));
+            if (range != null) {
+                queue.progress.leases().values().forEach(lease -> clients.merge(lease.clientId(), 1L, Long::sum));
+                queues.add(queue.view(range));
+            }
+        }));
+        return Optional.of(new GroupView(name, group.stored.groupId(), group.stored.createdMillis(), queues, clients));
+    }
+
+    @Override
+    public synchronized List<Failing> failing(String name, int maxOfQueue) {
+        List<Failing> failing = new ArrayList<>();
+        Optional.ofNullable(groups.get(name)).map(group -> group.topics).orElse(Map.of()).values().stream()
+                .flatMap(queues -> queues.values().stream())
+                .filter(queue -> topicShown.test(queue.key.topicId()))
+                .forEach(queue -> queue.progress.leases().entrySet().stream()
+                        .filter(lease -> lease.getValue().attempt() > 1)
+                        .limit(maxOfQueue)
+                        .forEach(lease -> failing.add(new Failing(
+                                queue.key.topicId(),
+                                queue.key.queueId(),
+                                lease.getKey(),
+                                lease.getValue().attempt(),
+                                lease.getValue().visibleAtMillis()))));
+        return failing;
+    }
+
+    /** How many {@link #failing} and {@link #refused} have together. */
+    public synchronized long countFailing(String name, int topicId) {
+        return Optional.ofNullable(groups.get(name)).map(group -> group.topics.get(topicId)).stream()
+                .flatMap(queues -> queues.values().stream())
+                .flatMap(queue -> queue.progress.leases().values().stream())
+                .filter(lease -> lease.attempt() > 1 || !lease.failure().isEmpty())
+                .count();
+    }
+
+    /** A message that waits for another attempt, with what its consumer said of the last one. */
+    public record Refused(int topicId, String failure) {}
+
+    /** At most so many, of the topics that are asked for. */
+    public synchronized List<Refused> refused(String name, IntPredicate ofTopic, int max) {
+        List<Refused> refused = new ArrayList<>();
+        Optional.ofNullable(groups.get(name)).map(group -> group.topics).orElse(Map.of()).entrySet().stream()
+                .filter(topic -> topicShown.test(topic.getKey()) && ofTopic.test(topic.getKey()))
+                .flatMap(topic -> topic.getValue().values().stream())
+                .forEach(queue -> queue.progress.leases().values().stream()
+                        .filter(lease -> !lease.failure().isEmpty())
+                        .limit(max - refused.size())
+                        .forEach(lease -> refused.add(new Refused(queue.key.topicId(), lease.failure()))));
+        return refused;
+    }
+
+    @Override
+    public synchronized List<Unread> unread(int topicId) {
+        List<Unread> unread = new ArrayList<>();
+        groups.forEach((name, group) -> group.topics
+                .getOrDefault(topicId, Map.of())
+                .forEach((queueId, queue) -> unread.add(new Unread(name, queueId, queue.progress.firstUnread()))));
+        return unread;
+    }
+
+    private void create(String name, long createdMillis) {
+        Group group = new Group(new StoredGroup(name, ++lastGroupId, createdMillis, handlesFrom, GroupSettings.NONE));
+        groups.put(name, group);
+        unwritten.add(group);
+        if (firstAtLevel11 == 0 && ackTimeoutsOn.getAsBoolean()) {
+            firstAtLevel11 = lastGroupId;
+            firstAtLevel11Unwritten = true;
+        }
+    }
+
+    private AppliedQueue queue(QueueRef ref) {
+        Group group = groups.get(ref.group());
+        if (group == null) {
+            throw new IllegalStateException("change for a group that its command does not name: " + ref);
+        }
+        return group.topics
+                .computeIfAbsent(ref.topicId(), topic -> new TreeMap<>())
+                .computeIfAbsent(
+                        ref.queueId(),
+                        queue -> new AppliedQueue(
+                                new StoredQueue(group.stored.groupId(), ref.topicId(), queue), new QueueProgress()));
+    }
+
+    private static final class Group {
+
+        StoredGroup stored;
+        /** Since this replica started. */
+        long changes;
+        /** The same. */
+        boolean onlyCopied;
+
+        final Map<Integer, Map<Integer, AppliedQueue>> topics = new TreeMap<>();
+
+        /** By topic. */
+        final Map<Integer, List<KeptFilter>> filters = new TreeMap<>();
+        /** Topics whose filters the store does not have yet. */
+        final Set<Integer> refiltered = new TreeSet<>();
+
+        Group(StoredGroup stored) {
+            this.stored = stored;
+        }
+
+        void persistFilters(StateStore.Batch batch) {
+            for (int topicId : refiltered) {
+                List<KeptFilter> kept = filters.getOrDefault(topicId, List.of());
+                ProgressStore.putFilters(batch, stored.groupId(), topicId, kept);
+                if (kept.isEmpty()) {
+                    filters.remove(topicId);
+                }
+            }
+            refiltered.clear();
+        }
+    }
+
+    /** Progress with the memory of what of it lies in the store and what of that is stale. */
+    private static final class AppliedQueue {
+
+        /** Above it a range is deleted, which readers of the store pay for until it is compacted. */
+        private static final int DELETED_ONE_BY_ONE_MAX = 64;
+
+        private final StoredQueue key;
+        private final QueueProgress progress;
+        private final NavigableSet<Long> storedChunks = new TreeSet<>();
+        private final NavigableSet<Long> storedBlocks = new TreeSet<>();
+        private final Set<Long> dirtyChunks = new TreeSet<>();
+        private final Set<Long> dirtyBlocks = new TreeSet<>();
+
+        /**
+         * Messages that the group passed unread since this replica started, because the log did not have them any more.
+         */
+        private long passedUnread;
+
+        AppliedQueue(StoredQueue key, QueueProgress progress) {
+            this.key = key;
+            this.progress = progress;
+            progress.leases().keySet().forEach(offset -> storedBlocks.add(blockOf(offset)));
+            progress.acked().chunkNumbers().forEach(storedChunks::add);
+        }
+
+        void apply(ProgressChange change, long nowMillis, QueueEnds ends) {
+            if (change instanceof ProgressChange.Advanced advanced) {
+                passedUnread += progress.unread(progress.firstUnread(), advanced.offset(), nowMillis);
+            } else if (change instanceof ProgressChange.PullCommitted committed
+                    && progress.pullOffset().isPresent()
+                    && progress.followsCommits()) {
+                long first = ends.minOffset(key.topicId(), key.queueId());
+                passedUnread += progress.unread(progress.firstUnread(), Math.min(first, committed.offset()), nowMillis);
+            }
+            if (change instanceof ProgressChange.Sought) {
+                dirtyChunks.addAll(storedChunks);
+                dirtyBlocks.addAll(storedBlocks);
+            }
+            change.applyTo(progress);
+            if (change instanceof ProgressChange.Acked acked) {
+                long end = acked.first() + acked.count();
+                touch(acked.first(), end, AckedOffsets.CHUNK_OFFSETS, dirtyChunks);
+                // It may be millions: what has no lease in the store has none to delete.
+                dirtyBlocks.addAll(storedBlocks.subSet(blockOf(acked.first()), true, blockOf(end), true));
+            } else if (change instanceof ProgressChange.Leased leased) {
+                touch(leased.first(), leased.first() + leased.count(), ProgressStore.LEASE_BLOCK_OFFSETS, dirtyBlocks);
+            }
+        }
+
+        QueueView view(Range readable) {
+            long base = progress.firstUnread();
+            long next = Math.max(base, readable.first);
+            return new QueueView(
+                    key.topicId(),
+                    key.queueId(),
+                    base,
+                    progress.acked().count(base, Long.MAX_VALUE),
+                    progress.leases().size(),
+                    Math.max(0, readable.end - next - progress.acked().count(next, Long.MAX_VALUE)),
+                    progress.pullOffset(),
+                    passedUnread + progress.unread(base, next, 0),
+                    readable.end);
+        }
+
+        private static void touch(long first, long end, int size, Set<Long> dirty) {
+            for (long number = first / size; number * size < end; number++) {
+                dirty.add(number);
+            }
+        }
+
+        void persist(StateStore.Batch batch) {
+            long base = progress.base();
+            ProgressStore.putHead(batch, key, progress);
+            long baseChunk = base / AckedOffsets.CHUNK_OFFSETS;
+            NavigableSet<Long> passed = storedChunks.headSet(baseChunk, false);
+            if (passed.size() > DELETED_ONE_BY_ONE_MAX) {
+                // A message was missing for long, and millions after it were acknowledged.
+                ProgressStore.deleteChunksBelow(batch, key, baseChunk);
+                passed.clear();
+            }
+            // Also the block that holds the base: an advance can end in the middle of it.
+            dirtyChunks.addAll(storedChunks.headSet(baseChunk, true));
+            dirtyBlocks.addAll(storedBlocks.headSet(base / ProgressStore.LEASE_BLOCK_OFFSETS, true));
+            for (long number : dirtyChunks) {
+                Optional<long[]> words = progress.acked().chunk(number);
+                if (words.isPresent()) {
+                    ProgressStore.putChunk(batch, key, number, words.get());
+                    storedChunks.add(number);
+                } else if (storedChunks.remove(number)) {
+                    ProgressStore.deleteChunk(batch, key, number);
+                }
+            }
+            for (long number : dirtyBlocks) {
+                long first = number * ProgressStore.LEASE_BLOCK_OFFSETS;
+                var leases = progress.leases(first, first + ProgressStore.LEASE_BLOCK_OFFSETS);
+                if (!leases.isEmpty()) {
+                    ProgressStore.putLeases(batch, key, number, leases);
+                    storedBlocks.add(number);
+                } else if (storedBlocks.remove(number)) {
+                    ProgressStore.deleteLeases(batch, key, number);
+                }
+            }
+            dirtyChunks.clear();
+            dirtyBlocks.clear();
+        }
+
+        private static long blockOf(long offset) {
+            return offset / ProgressStore.LEASE_BLOCK_OFFSETS;
+        }
+    }
+}

@@ -1,0 +1,145 @@
+package io.argosy.broker.state.group;
+
+import static java.util.Objects.requireNonNull;
+
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.RecordConsumers;
+import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.raft.Entry;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * The facts about pull and remoting consumers that survive a failover: a bounded table of numbers, whose meaning only
+ * the leader layer knows (docs/adr/0035). A full table evicts the oldest record of the owner with the most records, so
+ * one user cannot displace the others. The applier thread writes; any thread reads one record under the lock.
+ *
+ * <p>The digest alone identifies a record. Its owner is the user who last changed it.
+ *
+ * <p>A record is stored in {@link Family#META} under {@code consumer:}, its digest (16) and its owner (UTF-8). The
+ * value is the number (8) and the record's position in the order of eviction (8).
+ */
+public final class ConsumerRecords implements CommandApplier {
+
+    /** Replicas must agree on the limit, so another one needs a feature level. A record takes about 200 bytes. */
+    static final int RECORDS_MAX = 50_000;
+
+    private static final byte[] PREFIX = "consumer:".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] PREFIX_END = "consumer;".getBytes(StandardCharsets.US_ASCII);
+
+    private record Row(RecordConsumers.Change change, long order) {}
+
+    private final Map<UUID, RecordConsumers.Change> byDigest = new HashMap<>();
+
+    /** Each owner's records, the oldest first. */
+    private final Map<String, Set<UUID>> byOwner = new TreeMap<>();
+
+    private final List<Row> unwritten = new ArrayList<>();
+
+    /** Loads what the store holds. */
+    public ConsumerRecords(StateStore store) {
+        reload(store);
+    }
+
+    /** Returns 0 if there is no such record. */
+    public synchronized long get(UUID digest) {
+        RecordConsumers.Change record = byDigest.get(digest);
+        return record == null ? 0 : record.value();
+    }
+
+    @Override
+    public Set<Command.Kind> kinds() {
+        return Set.of(Command.Kind.RECORD_CONSUMERS);
+    }
+
+    @Override
+    public synchronized void reload(StateStore store) {
+        byDigest.clear();
+        byOwner.clear();
+        unwritten.clear();
+        List<Row> rows = new ArrayList<>();
+        store.scan(Family.META, PREFIX, PREFIX_END, (key, value) -> {
+            ByteBuffer name = ByteBuffer.wrap(key).position(PREFIX.length);
+            UUID digest = new UUID(name.getLong(), name.getLong());
+            String owner = StandardCharsets.UTF_8.decode(name).toString();
+            ByteBuffer fields = ByteBuffer.wrap(value);
+            rows.add(new Row(new RecordConsumers.Change(owner, digest, fields.getLong()), fields.getLong()));
+            return true;
+        });
+        rows.sort(Comparator.comparingLong(Row::order));
+        rows.forEach(row -> add(row.change));
+    }
+
+    @Override
+    public synchronized Object sequence(Entry entry, ByteBuffer payload, long entryTimeMillis) {
+        long order = entry.index() * RecordConsumers.CHANGES_MAX;
+        for (RecordConsumers.Change change : RecordConsumers.decode(payload).changes()) {
+            delete(change.digest());
+            if (change.value() != 0) {
+                add(change);
+                unwritten.add(new Row(change, order));
+            }
+            order++;
+            if (byDigest.size() > RECORDS_MAX) {
+                delete(Collections.max(byOwner.values(), Comparator.comparingInt(Set::size))
+                        .iterator()
+                        .next());
+            }
+        }
+        return NO_RESULT;
+    }
+
+    private void add(RecordConsumers.Change record) {
+        byDigest.put(record.digest(), record);
+        byOwner.computeIfAbsent(record.owner(), first -> new LinkedHashSet<>()).add(record.digest());
+    }
+
+    private void delete(UUID digest) {
+        RecordConsumers.Change record = byDigest.remove(digest);
+        if (record == null) {
+            return;
+        }
+        Set<UUID> owned = requireNonNull(byOwner.get(record.owner()));
+        owned.remove(digest);
+        if (owned.isEmpty()) {
+            byOwner.remove(record.owner());
+        }
+        unwritten.add(new Row(new RecordConsumers.Change(record.owner(), digest, 0), 0));
+    }
+
+    @Override
+    public synchronized void index(StateStore.Batch batch) {
+        for (Row row : unwritten) {
+            if (row.change.value() == 0) {
+                batch.delete(Family.META, key(row.change));
+            } else {
+                ByteBuffer value =
+                        ByteBuffer.allocate(16).putLong(row.change.value()).putLong(row.order);
+                batch.put(Family.META, key(row.change), value.array());
+            }
+        }
+        unwritten.clear();
+    }
+
+    private static byte[] key(RecordConsumers.Change change) {
+        byte[] owner = change.owner().getBytes(StandardCharsets.UTF_8);
+        return ByteBuffer.allocate(PREFIX.length + 16 + owner.length)
+                .put(PREFIX)
+                .putLong(change.digest().getMostSignificantBits())
+                .putLong(change.digest().getLeastSignificantBits())
+                .put(owner)
+                .array();
+    }
+}

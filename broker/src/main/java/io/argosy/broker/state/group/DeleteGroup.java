@@ -1,0 +1,64 @@
+package io.argosy.broker.state.group;
+
+import io.argosy.broker.state.command.Command;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Forgets a consumer group with all of its progress; nothing changes if there is none. One of the same name begins as
+ * if there had never been one, and under a new id.
+ *
+ * <pre>
+ * field            offset  sizeBytes  meaning
+ * handlesFrom          10          8  nonces of receipt handles below this are of groups that are gone
+ * until                18          8  version 2 only (feature level 9)
+ * name                          rest  UTF-8
+ * </pre>
+ *
+ * @param untilMillis it can come back until then; 0: it is gone for good
+ */
+public record DeleteGroup(long timestampMillis, String name, long handlesFrom, long untilMillis) implements Command {
+
+    private static final byte VERSION = 1;
+    private static final byte VERSION_FOR_A_DAY = 2;
+
+    /** For good. */
+    public DeleteGroup(long timestampMillis, String name, long handlesFrom) {
+        this(timestampMillis, name, handlesFrom, 0);
+    }
+
+    @Override
+    public Kind kind() {
+        return Kind.DELETE_GROUP;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
+        ByteBuffer payload = ByteBuffer.allocate(HEADER_BYTES + (untilMillis == 0 ? 8 : 16) + bytes.length);
+        Command.putHeader(payload, Kind.DELETE_GROUP, untilMillis == 0 ? VERSION : VERSION_FOR_A_DAY, timestampMillis);
+        payload.putLong(handlesFrom);
+        if (untilMillis != 0) {
+            payload.putLong(untilMillis);
+        }
+        return payload.put(bytes).flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a DELETE_GROUP command of a known version */
+    public static DeleteGroup decode(ByteBuffer payload) {
+        boolean forADay = payload.remaining() >= HEADER_BYTES && Command.versionOf(payload) == VERSION_FOR_A_DAY;
+        if (payload.remaining() <= HEADER_BYTES + (forADay ? 16 : 8)
+                || Command.kindOf(payload) != Kind.DELETE_GROUP
+                || !(forADay || Command.versionOf(payload) == VERSION)) {
+            throw new IllegalArgumentException("not a DELETE_GROUP command of a known version");
+        }
+        ByteBuffer rest = payload.duplicate().position(payload.position() + HEADER_BYTES);
+        long handlesFrom = rest.getLong();
+        long untilMillis = forADay ? rest.getLong() : 0;
+        return new DeleteGroup(
+                Command.timestampMillisOf(payload),
+                StandardCharsets.UTF_8.decode(rest).toString(),
+                handlesFrom,
+                untilMillis);
+    }
+}

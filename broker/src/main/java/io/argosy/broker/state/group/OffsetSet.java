@@ -1,0 +1,219 @@
+package io.argosy.broker.state.group;
+
+import java.util.Arrays;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * A set of offsets at one bit each, in chunks of {@link #CHUNK_OFFSETS}. Complete chunks share one array, and there is
+ * none for offsets that never were in the set: long runs and long gaps cost next to nothing. Not thread-safe.
+ */
+public final class OffsetSet {
+
+    public static final int CHUNK_OFFSETS = 4096;
+    private static final int CHUNK_WORDS = CHUNK_OFFSETS / Long.SIZE;
+
+    /** Never written to. */
+    private static final long[] COMPLETE = new long[CHUNK_WORDS];
+
+    static {
+        Arrays.fill(COMPLETE, -1);
+    }
+
+    /** Of heap for the entry in the map, and for an array. */
+    private static final int ENTRY_BYTES = 64;
+
+    private static final int ARRAY_BYTES = 16 + CHUNK_OFFSETS / Byte.SIZE;
+
+    private final NavigableMap<Long, long[]> chunks = new TreeMap<>();
+    private long size;
+    private long bytes;
+
+    public OffsetSet() {}
+
+    OffsetSet(OffsetSet source) {
+        source.chunks.forEach((number, words) -> chunks.put(number, words == COMPLETE ? words : words.clone()));
+        size = source.size;
+        bytes = source.bytes;
+    }
+
+    /** How many offsets are in the set. */
+    public long size() {
+        return size;
+    }
+
+    /** Of heap, estimated. */
+    public long bytes() {
+        return bytes;
+    }
+
+    public boolean contains(long offset) {
+        long[] words = chunks.get(offset / CHUNK_OFFSETS);
+        return words != null && (words[wordOf(offset)] & 1L << offset) != 0;
+    }
+
+    /** Adds offsets first to end - 1. */
+    public void add(long first, long end) {
+        long from = first;
+        while (from < end) {
+            long number = from / CHUNK_OFFSETS;
+            long to = Math.min(end, (number + 1) * CHUNK_OFFSETS);
+            long[] words = chunks.get(number);
+            if (words == null) {
+                words = new long[CHUNK_WORDS];
+                put(number, words);
+            }
+            if (words != COMPLETE) {
+                add(words, from, to);
+                shareIfComplete(number, words);
+            }
+            from = to;
+        }
+    }
+
+    private void add(long[] words, long first, long end) {
+        for (long from = first; from < end; from = (from & -Long.SIZE) + Long.SIZE) {
+            long added = mask(from, end) & ~words[wordOf(from)];
+            words[wordOf(from)] |= added;
+            size += Long.bitCount(added);
+        }
+    }
+
+    private void put(long number, long[] words) {
+        chunks.put(number, words);
+        bytes += ENTRY_BYTES + ARRAY_BYTES;
+    }
+
+    private void shareIfComplete(long number, long[] words) {
+        if (words[CHUNK_WORDS - 1] == -1 && Arrays.equals(words, COMPLETE)) {
+            chunks.put(number, COMPLETE);
+            bytes -= ARRAY_BYTES;
+        }
+    }
+
+    /** Takes everything below the offset out of the set. */
+    public void removeBelow(long offset) {
+        long number = offset / CHUNK_OFFSETS;
+        while (!chunks.isEmpty() && chunks.firstKey() < number) {
+            long[] words = chunks.pollFirstEntry().getValue();
+            size -= count(words, 0, CHUNK_OFFSETS);
+            bytes -= ENTRY_BYTES + (words == COMPLETE ? 0 : ARRAY_BYTES);
+        }
+        long[] words = chunks.get(number);
+        long start = number * CHUNK_OFFSETS;
+        if (words == null || offset == start) {
+            return;
+        }
+        if (words == COMPLETE) {
+            words = COMPLETE.clone();
+            chunks.put(number, words);
+            bytes += ARRAY_BYTES;
+        }
+        for (long from = start; from < offset; from += Long.SIZE) {
+            long removed = words[wordOf(from)] & mask(from, offset);
+            words[wordOf(from)] &= ~removed;
+            size -= Long.bitCount(removed);
+        }
+        if (size == 0) {
+            chunks.clear();
+            bytes = 0;
+        }
+    }
+
+    /** The lowest offset, at or above the given one, that is not in the set. */
+    public long nextMissing(long from) {
+        long offset = from;
+        while (true) {
+            long[] words = chunks.get(offset / CHUNK_OFFSETS);
+            if (words == null) {
+                return offset;
+            }
+            if (words == COMPLETE) {
+                offset = (offset / CHUNK_OFFSETS + 1) * CHUNK_OFFSETS;
+                continue;
+            }
+            long missing = ~words[wordOf(offset)] & -1L << offset;
+            if (missing != 0) {
+                return (offset & -Long.SIZE) + Long.numberOfTrailingZeros(missing);
+            }
+            offset = (offset & -Long.SIZE) + Long.SIZE;
+        }
+    }
+
+    /** The lowest offset, at or above the given one, that is in the set. */
+    public OptionalLong next(long from) {
+        for (Map.Entry<Long, long[]> chunk :
+                chunks.tailMap(from / CHUNK_OFFSETS).entrySet()) {
+            long start = chunk.getKey() * CHUNK_OFFSETS;
+            for (long at = Math.max(from, start); at < start + CHUNK_OFFSETS; at = (at & -Long.SIZE) + Long.SIZE) {
+                long present = chunk.getValue()[wordOf(at)] & -1L << at;
+                if (present != 0) {
+                    return OptionalLong.of((at & -Long.SIZE) + Long.numberOfTrailingZeros(present));
+                }
+            }
+        }
+        return OptionalLong.empty();
+    }
+
+    /** How many of the offsets first to end - 1 are in the set. */
+    public long count(long first, long end) {
+        if (first >= end) {
+            return 0;
+        }
+        long count = 0;
+        for (Map.Entry<Long, long[]> chunk : chunks.subMap(first / CHUNK_OFFSETS, true, (end - 1) / CHUNK_OFFSETS, true)
+                .entrySet()) {
+            long start = chunk.getKey() * CHUNK_OFFSETS;
+            count += count(
+                    chunk.getValue(), (int) Math.max(0, first - start), (int) Math.min(CHUNK_OFFSETS, end - start));
+        }
+        return count;
+    }
+
+    private static long count(long[] words, int first, int end) {
+        if (words == COMPLETE) {
+            return (long) end - first;
+        }
+        long count = 0;
+        for (int from = first; from < end; from = (from & -Long.SIZE) + Long.SIZE) {
+            count += Long.bitCount(words[from / Long.SIZE] & mask(from, end));
+        }
+        return count;
+    }
+
+    /** The words of a chunk; empty if no offset of it is in the set. */
+    Optional<long[]> chunk(long number) {
+        return Optional.ofNullable(chunks.get(number))
+                .filter(words -> words == COMPLETE || count(words, 0, CHUNK_OFFSETS) > 0)
+                .map(long[]::clone);
+    }
+
+    /** Numbers of the chunks that are kept. */
+    Set<Long> chunkNumbers() {
+        return Set.copyOf(chunks.keySet());
+    }
+
+    /** Puts back a chunk that {@link #chunk} gave. */
+    void restoreChunk(long number, long[] words) {
+        if (words.length != CHUNK_WORDS) {
+            throw new IllegalArgumentException("chunk of " + words.length + " words");
+        }
+        put(number, words.clone());
+        size += count(words, 0, CHUNK_OFFSETS);
+        shareIfComplete(number, words);
+    }
+
+    private static int wordOf(long offset) {
+        return (int) (offset % CHUNK_OFFSETS) / Long.SIZE;
+    }
+
+    /** The bits of the word of the first offset that stand for it and what follows below the end. */
+    private static long mask(long first, long end) {
+        long upper = end >= (first & -Long.SIZE) + Long.SIZE ? -1L : ~(-1L << end);
+        return -1L << first & upper;
+    }
+}

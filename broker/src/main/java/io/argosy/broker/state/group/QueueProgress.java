@@ -1,0 +1,266 @@
+package io.argosy.broker.state.group;
+
+import java.util.Collections;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+
+/**
+ * How far one group is in one queue. Both the applied state and the leader's view ahead of it are instances of this
+ * class and change by the same {@link ProgressChange}s. Not thread-safe.
+ *
+ * <p>Every offset is in exactly one of these: acknowledged, leased (handed out at least once), untouched.
+ *
+ * <pre>
+ * base = min offset not acknowledged
+ * next = min offset neither acknowledged nor leased;  base <= next
+ * </pre>
+ *
+ * Offsets above {@code next} can be acknowledged or leased: a hand-out that did not reach the log before its leader
+ * died is acknowledged at the next leader all the same (D20).
+ */
+public final class QueueProgress {
+
+    private static final long UNOPENED = -1;
+
+    private AckedOffsets acked;
+    private final NavigableMap<Long, Lease> leases;
+    private long next;
+    private long pullOffset;
+    private boolean opened;
+    private long handlesFrom;
+
+    public QueueProgress() {
+        acked = new AckedOffsets(0);
+        leases = new TreeMap<>();
+        pullOffset = UNOPENED;
+    }
+
+    public QueueProgress(QueueProgress source) {
+        acked = new AckedOffsets(source.acked);
+        leases = new TreeMap<>(source.leases);
+        next = source.next;
+        pullOffset = source.pullOffset;
+        opened = source.opened;
+        handlesFrom = source.handlesFrom;
+    }
+
+    /** Nonces of receipt handles below this are from before the group went elsewhere; 0 if it never did. */
+    public long handlesFrom() {
+        return handlesFrom;
+    }
+
+    /** Where the group starts is decided. */
+    public boolean opened() {
+        return opened;
+    }
+
+    public long base() {
+        return acked.base();
+    }
+
+    public long next() {
+        return next;
+    }
+
+    /** Of heap for what is acknowledged above the base. */
+    public long ackedBytes() {
+        return acked.bytes();
+    }
+
+    AckedOffsets acked() {
+        return acked;
+    }
+
+    public boolean isAcked(long offset) {
+        return acked.contains(offset);
+    }
+
+    /** The lowest offset at or above the given one that is not acknowledged. */
+    public long nextUnacked(long from) {
+        return acked.nextMissing(from);
+    }
+
+    public Optional<Lease> lease(long offset) {
+        return Optional.ofNullable(leases.get(offset));
+    }
+
+    public NavigableMap<Long, Lease> leases() {
+        return Collections.unmodifiableNavigableMap(leases);
+    }
+
+    /** Leases of offsets from first to end - 1. */
+    public NavigableMap<Long, Lease> leases(long first, long end) {
+        return Collections.unmodifiableNavigableMap(leases.subMap(first, true, end, false));
+    }
+
+    public OptionalLong pullOffset() {
+        return pullOffset == UNOPENED ? OptionalLong.empty() : OptionalLong.of(pullOffset);
+    }
+
+    /** Where a consumer that pulls goes on, after others that acknowledged or pulled; empty before the first one. */
+    public OptionalLong reached() {
+        return opened || pullOffset != UNOPENED
+                ? OptionalLong.of(Math.max(firstUnread(), pullOffset))
+                : OptionalLong.empty();
+    }
+
+    /**
+     * Returns whether committed offsets, and not acknowledgements, show how far the group has read. A queue can be
+     * opened although only pull consumers read it: by an offset reset, or by push consumers that have been replaced.
+     */
+    public boolean followsCommits() {
+        return !opened || (leases.isEmpty() && pullOffset > base());
+    }
+
+    /** Everything below is acknowledged or skipped, or committed by a consumer that pulls. */
+    long firstUnread() {
+        if (followsCommits()) {
+            return Math.max(base(), pullOffset);
+        }
+        long first = base();
+        while (lease(first).filter(Lease::isSkipped).isPresent()) {
+            first = nextUnacked(first + 1);
+        }
+        return first;
+    }
+
+    /**
+     * Whether anything is known of messages from the offset on: without that, they would come as if for the first time.
+     */
+    boolean knowsAnyFrom(long first) {
+        return firstUnread() > first
+                || acked.count(first, Long.MAX_VALUE) > 0
+                || !leases.tailMap(first, true).isEmpty();
+    }
+
+    /**
+     * How many offsets from first to end - 1 were not read: neither acknowledged nor leased.
+     *
+     * @param first at least {@link #firstUnread}
+     * @param nowMillis leases that ended until now are over
+     */
+    long unread(long first, long end, long nowMillis) {
+        if (first >= end) {
+            return 0;
+        }
+        long held = leases.subMap(first, true, end, false).values().stream()
+                .filter(lease -> lease.visibleAtMillis() > nowMillis)
+                .count();
+        return end - first - acked.count(first, end) - held;
+    }
+
+    /** The lowest untouched offset at or above the given one. */
+    public long nextUntouched(long from) {
+        long offset = Math.max(from, next);
+        while (true) {
+            long candidate = acked.nextMissing(offset);
+            if (!leases.containsKey(candidate)) {
+                return candidate;
+            }
+            offset = candidate + 1;
+        }
+    }
+
+    void open(long base) {
+        if (!opened) {
+            opened = true;
+            advance(base);
+        }
+    }
+
+    public void lease(long first, long end, Lease lease) {
+        for (long offset = first; offset < end; offset++) {
+            if (!acked.contains(offset)) {
+                leases.put(offset, lease);
+            }
+        }
+        moveNext(first);
+    }
+
+    void ack(long first, long end) {
+        if (!leases.isEmpty()) {
+            leases.subMap(first, true, end, false).clear();
+        }
+        acked.add(first, end);
+        moveNext(first);
+    }
+
+    void advance(long offset) {
+        if (offset > acked.base()) {
+            leases.headMap(offset, false).clear();
+            acked.advance(offset);
+            next = nextUntouched(acked.base());
+        }
+    }
+
+    void seek(long base, long newHandlesFrom) {
+        acked = new AckedOffsets(base);
+        leases.clear();
+        next = base;
+        opened = opened || pullOffset == UNOPENED;
+        handlesFrom = Math.max(handlesFrom, newHandlesFrom);
+        pullOffset = pullOffset == UNOPENED ? UNOPENED : base;
+    }
+
+    void skip(long offset) {
+        opened = opened || pullOffset == UNOPENED;
+        advance(offset);
+        pullOffset = pullOffset == UNOPENED ? UNOPENED : Math.max(pullOffset, offset);
+    }
+
+    void commitPull(long offset) {
+        pullOffset = offset;
+    }
+
+    void restore(long base, boolean wasOpened, OptionalLong pull, long oldHandlesFrom) {
+        handlesFrom = oldHandlesFrom;
+        acked = new AckedOffsets(base);
+        opened = wasOpened;
+        pullOffset = pull.orElse(UNOPENED);
+        next = base;
+    }
+
+    void restoreLease(long offset, Lease lease) {
+        leases.put(offset, lease);
+    }
+
+    /** After chunks and leases are back. */
+    void restored() {
+        next = nextUntouched(acked.base());
+    }
+
+    private void moveNext(long touchedFrom) {
+        if (touchedFrom <= next) {
+            next = nextUntouched(next);
+        }
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof QueueProgress that && describe().equals(that.describe());
+    }
+
+    @Override
+    public int hashCode() {
+        return describe().hashCode();
+    }
+
+    @Override
+    public String toString() {
+        return describe();
+    }
+
+    private String describe() {
+        StringBuilder text = new StringBuilder("opened=" + opened + " handles=" + handlesFrom + " base=" + base()
+                + " next=" + next + " pull=" + pullOffset + " acked=");
+        OptionalLong first = acked.next(0);
+        while (first.isPresent()) {
+            long end = acked.nextMissing(first.getAsLong());
+            text.append(first.getAsLong()).append('-').append(end - 1).append(',');
+            first = acked.next(end);
+        }
+        return text.append(" leases=").append(leases).toString();
+    }
+}

@@ -1,0 +1,174 @@
+package io.argosy.broker.state.message;
+
+import com.google.protobuf.CodedOutputStream;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactCursor;
+import io.argosy.wire.batch.MessageIds;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Messages of a compact batch as the apache.rocketmq.v2.Message bytes that their producer could have sent, for
+ * consumers that know nothing of batches. What the batch holds of a message is in protobuf's form already and is
+ * copied. Not thread-safe.
+ */
+public final class Expansion {
+
+    private static final int LENGTH_DELIMITED = 2;
+
+    // Message
+    private static final int TOPIC = 1;
+    private static final int SYSTEM_PROPERTIES = 3;
+    private static final int BODY = 4;
+    private static final int RESOURCE_NAME = 2;
+
+    // SystemProperties
+    private static final int MESSAGE_ID = 3;
+    private static final int BODY_ENCODING = 5;
+    private static final int MESSAGE_TYPE = 6;
+    private static final int BORN_TIMESTAMP = 7;
+    private static final int BORN_HOST = 8;
+    private static final int DELIVERY_TIMESTAMP = 11;
+    private static final int QUEUE_ID = 13;
+    private static final int ENCODING_IDENTITY = 1;
+
+    /** Of topic, id, times and the tags of fields. */
+    private static final int MESSAGE_BYTES_MAX = 512;
+
+    /** Tags and lengths of topic, name, system properties, id and body. */
+    private static final int TAGS_BYTES = 10;
+
+    private static final int TIME_BYTES = 12;
+
+    private final CompactBatch batch;
+    private final ByteBuffer bytes;
+    private final ByteBuffer bodies;
+    private final CompactCursor cursor;
+    private final byte[] topic;
+    private final boolean delayed;
+
+    /** The system properties that all messages of the batch have but their id. */
+    private final byte[] common;
+
+    /** @param bodies {@link CompactBatch#openBodies} of the batch */
+    public Expansion(CompactBatch batch, ByteBuffer bodies, String topic) {
+        this.batch = batch;
+        this.bytes = batch.bytes();
+        this.bodies = bodies;
+        this.cursor = batch.cursor();
+        this.delayed = batch.waits() && batch.dueMillis(0) != CompactBatch.HALF;
+        this.topic = topic.getBytes(StandardCharsets.UTF_8);
+        try {
+            this.common = common();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e); // an array of our own size: cannot happen
+        }
+    }
+
+    /** What all messages of the batch take at most, once they are single ones. */
+    public static long bytesMax(CompactBatch batch) {
+        long each = (long) MESSAGE_BYTES_MAX + batch.bornHost().getBytes(StandardCharsets.UTF_8).length;
+        return batch.metaBytes() + batch.bodiesBytes() + each * batch.count();
+    }
+
+    /** About what they take, within a few bytes for each. Costs the same however many they are. */
+    public long sizeBytes() {
+        long each = (long) TAGS_BYTES + topic.length + MessageIds.LENGTH + common.length + (delayed ? TIME_BYTES : 0);
+        return batch.metaBytes() + batch.bodiesBytes() + each * batch.count();
+    }
+
+    private byte[] common() throws IOException {
+        byte[] host = batch.bornHost().getBytes(StandardCharsets.UTF_8);
+        byte[] written = new byte[64 + host.length];
+        CodedOutputStream out = CodedOutputStream.newInstance(written);
+        out.writeEnum(BODY_ENCODING, ENCODING_IDENTITY);
+        out.writeEnum(MESSAGE_TYPE, type());
+        writeTime(out, BORN_TIMESTAMP, batch.bornMillis());
+        out.writeByteArray(BORN_HOST, host);
+        out.writeInt32(QUEUE_ID, batch.queueId());
+        byte[] exact = new byte[out.getTotalBytesWritten()];
+        System.arraycopy(written, 0, exact, 0, exact.length);
+        return exact;
+    }
+
+    private int type() {
+        if (batch.waits()) {
+            return delayed ? MessageScan.TYPE_DELAY : MessageScan.TYPE_TRANSACTION;
+        }
+        return batch.hasGroups() ? MessageScan.TYPE_FIFO : MessageScan.TYPE_NORMAL;
+    }
+
+    /** One message; ordinals must not go back from call to call. */
+    public ByteBuffer message(int ordinal) {
+        cursor.moveTo(ordinal);
+        return message(cursor);
+    }
+
+    /** The one that a cursor of the batch is at. This changes nothing here, so threads may share it. */
+    public ByteBuffer message(CompactCursor cursor) {
+        int ordinal = cursor.ordinal();
+        int topicBytes = CodedOutputStream.computeByteArraySize(RESOURCE_NAME, topic);
+        int systemBytes = cursor.systemLength()
+                + CodedOutputStream.computeTagSize(MESSAGE_ID)
+                + 1
+                + MessageIds.LENGTH
+                + common.length
+                + (delayed ? field(DELIVERY_TIMESTAMP, timeBytes(batch.dueMillis(ordinal))) : 0);
+        int size = field(TOPIC, topicBytes)
+                + cursor.propertiesLength()
+                + field(SYSTEM_PROPERTIES, systemBytes)
+                + field(BODY, cursor.bodyLength());
+        byte[] message = new byte[size];
+        CodedOutputStream out = CodedOutputStream.newInstance(message);
+        try {
+            begin(out, TOPIC, topicBytes);
+            out.writeByteArray(RESOURCE_NAME, topic);
+            copy(bytes, cursor.propertiesPosition(), cursor.propertiesLength(), out);
+            begin(out, SYSTEM_PROPERTIES, systemBytes);
+            copy(bytes, cursor.systemPosition(), cursor.systemLength(), out);
+            byte[] id = new byte[MessageIds.LENGTH];
+            batch.writeMessageId(ordinal, id, 0);
+            out.writeByteArray(MESSAGE_ID, id);
+            out.writeRawBytes(common);
+            if (delayed) {
+                writeTime(out, DELIVERY_TIMESTAMP, batch.dueMillis(ordinal));
+            }
+            begin(out, BODY, cursor.bodyLength());
+            copy(bodies, cursor.bodyPosition(), cursor.bodyLength(), out);
+            out.checkNoSpaceLeft();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e); // an array of our own size: cannot happen
+        }
+        return ByteBuffer.wrap(message);
+    }
+
+    private static void writeTime(CodedOutputStream out, int number, long millis) throws IOException {
+        begin(out, number, timeBytes(millis));
+        out.writeInt64(1, Math.floorDiv(millis, 1000L));
+        out.writeInt32(2, Math.floorMod(millis, 1000) * 1_000_000);
+    }
+
+    private static int timeBytes(long millis) {
+        return CodedOutputStream.computeInt64Size(1, Math.floorDiv(millis, 1000L))
+                + CodedOutputStream.computeInt32Size(2, Math.floorMod(millis, 1000) * 1_000_000);
+    }
+
+    private static int field(int number, int contentBytes) {
+        return CodedOutputStream.computeTagSize(number)
+                + CodedOutputStream.computeUInt32SizeNoTag(contentBytes)
+                + contentBytes;
+    }
+
+    private static void begin(CodedOutputStream out, int number, int contentBytes) throws IOException {
+        out.writeTag(number, LENGTH_DELIMITED);
+        out.writeUInt32NoTag(contentBytes);
+    }
+
+    private static void copy(ByteBuffer from, int position, int length, CodedOutputStream out) throws IOException {
+        if (length > 0) {
+            out.write(from.slice(position, length));
+        }
+    }
+}

@@ -1,0 +1,60 @@
+package io.argosy.broker.state.pending;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+
+/** The keys of what waits; see the package. */
+final class Keys {
+
+    // The two indexes.
+    static final byte TIME = 2;
+    static final byte HALF = 4;
+
+    private static final byte MESSAGE = 1;
+    private static final byte TOTALS = 3;
+    private static final byte ENTRY = 5;
+    private static final byte IN_LOG = 6;
+
+    private static final int IN_INDEX_BYTES = 17;
+
+    private Keys() {}
+
+    static byte[] totals() {
+        return new byte[] {TOTALS};
+    }
+
+    static byte[] ofMessage(long ticket) {
+        return ByteBuffer.allocate(9).put(MESSAGE).putLong(ticket).array();
+    }
+
+    static byte[] ofEntry(long logIndex) {
+        return ByteBuffer.allocate(9).put(ENTRY).putLong(logIndex).array();
+    }
+
+    /** Of an entry of which a message waits in the log. */
+    static byte[] inLog(long logIndex) {
+        return ByteBuffer.allocate(9).put(IN_LOG).putLong(logIndex).array();
+    }
+
+    /** The ticket in the key of a message, or the log index in that of an entry. */
+    static long numberOf(byte[] key) {
+        return ByteBuffer.wrap(key).getLong(1);
+    }
+
+    static byte[] inIndex(byte index, long timeMillis, long ticket) {
+        return ByteBuffer.allocate(IN_INDEX_BYTES)
+                .put(index)
+                .putLong(Math.max(0, timeMillis))
+                .putLong(ticket)
+                .array();
+    }
+
+    /** One byte longer than that of the entry's first message, which may have a row of its own at the same time. */
+    static byte[] entryInIndex(byte index, long timeMillis, long logIndex) {
+        return Arrays.copyOf(inIndex(index, timeMillis, WaitingMessage.ticket(logIndex, 0)), IN_INDEX_BYTES + 1);
+    }
+
+    static boolean isEntryInIndex(byte[] key) {
+        return key.length > IN_INDEX_BYTES;
+    }
+}

@@ -1,0 +1,276 @@
+package io.argosy.broker.state.queue;
+
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.HoldCompact;
+import io.argosy.broker.state.command.PublishMulti;
+import io.argosy.broker.state.command.ReleaseCompact;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.message.MessageScan;
+import io.argosy.broker.state.pending.HeldBatch;
+import io.argosy.broker.state.pending.WaitingMessage;
+import io.argosy.broker.state.pending.WaitingMessages;
+import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.raft.Entry;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactCursor;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.ToIntFunction;
+
+/**
+ * Entries with compact batches: gives the messages of a batch the next offsets of their queue unless the same batch,
+ * or a newer one of the same producer, was stored before. A producer has at most one batch per queue under way, so that
+ * its newest sequence number says it all, unless the batch has newer message ids: clients up to commit 87d45687 count
+ * from 1 again if a queue has left their route for a while. Messages that wait get tickets in place of offsets, and their offsets later.
+ *
+ * <p>Whether message groups belong to the queue of their batch is decided here, after the look for a repetition, and
+ * is remembered like an offset. So a producer that hears no can send the messages in another way: no attempt has
+ * stored them, and none will.
+ */
+public final class CompactApplier implements CommandApplier {
+
+    /** How long a producer's newest batch is remembered, in entry time; longer than any producer goes on trying. */
+    public static final long WINDOW_MILLIS = 600_000;
+
+    /** How many are remembered at most; about 70 bytes each. */
+    static final int ROWS_MAX = 1_000_000;
+
+    /**
+     * The maximum number of multi-queue entries with remembered batches; about 85 bytes each. Replicas must agree on
+     * the limit, so another value needs a feature level.
+     */
+    private static final int ENTRY_ROWS_MAX = 1 << 17;
+
+    /** In place of an offset. */
+    private static final long MISPLACED = -1;
+
+    private final TopicTable topics;
+    private final QueueIndex queues;
+    private final WaitingMessages waiting;
+    private final FeatureLevel features;
+    private ProducerRows producers;
+
+    private final MessageScan scan = new MessageScan();
+
+    private final StoredTotals stored = new StoredTotals();
+
+    /** Loads what the store holds. */
+    public CompactApplier(
+            StateStore store, TopicTable topics, QueueIndex queues, WaitingMessages waiting, FeatureLevel features) {
+        this.waiting = waiting;
+        this.topics = topics;
+        this.queues = queues;
+        this.features = features;
+        topics.onReturn((topicId, renamed, entryTimeMillis) -> topicReturned(topicId, renamed));
+        this.producers = new ProducerRows(store, new ProducerSequences(WINDOW_MILLIS, ROWS_MAX), ENTRY_ROWS_MAX);
+    }
+
+    @Override
+    public void reload(StateStore store) {
+        producers = new ProducerRows(store, producers.sequences().emptied(), ENTRY_ROWS_MAX);
+    }
+
+    /** Any thread. */
+    public StoredTotals stored() {
+        return stored;
+    }
+
+    @Override
+    public Set<Command.Kind> kinds() {
+        return Set.of(
+                Command.Kind.PUBLISH_COMPACT,
+                Command.Kind.PUBLISH_MULTI,
+                Command.Kind.HOLD_COMPACT,
+                Command.Kind.RELEASE_COMPACT);
+    }
+
+    @Override
+    public Object sequence(Entry entry, ByteBuffer payload, long entryTimeMillis) {
+        Command.Kind kind = Command.kindOf(payload);
+        if (kind == Command.Kind.RELEASE_COMPACT) {
+            return release(entry.index(), ReleaseCompact.decode(payload), entryTimeMillis);
+        }
+        producers.forgetOld(entryTimeMillis);
+        if (kind == Command.Kind.PUBLISH_MULTI) {
+            return storeAll(entry.index(), PublishMulti.decode(payload).batches(), entryTimeMillis);
+        }
+        Optional<HoldCompact> hold =
+                kind == Command.Kind.HOLD_COMPACT ? Optional.of(HoldCompact.decode(payload)) : Optional.empty();
+        CompactBatch batch = hold.isPresent() ? hold.get().batch() : CompactBatch.of(payload);
+        return store(entry.index(), batch, hold, entryTimeMillis);
+    }
+
+    /**
+     * Returns how many of its messages still waited. Nothing waits for a topic that is gone for good. One that can come
+     * back gets what was promised.
+     */
+    private Integer release(long logIndex, ReleaseCompact release, long entryTimeMillis) {
+        CompactBatch batch = release.batch();
+        Optional<TopicView> topic = topics.stored(batch.topicId()).filter(found -> found.hasQueue(batch.queueId()));
+        TagHashes tags = tagHashes(batch);
+        int waited = 0;
+        int first = 0;
+        for (int i = 0; i <= batch.count(); i++) {
+            if (i == batch.count() || !waiting.take(release.firstTicket() + i, entryTimeMillis)) {
+                if (topic.isPresent() && i > first) {
+                    queues.append(topic.get(), batch.queueId(), logIndex, first, i - first, entryTimeMillis, tags);
+                }
+                waited += i - first;
+                first = i + 1;
+            }
+        }
+        return waited;
+    }
+
+    private PublishOutcome store(long logIndex, CompactBatch batch, Optional<HoldCompact> hold, long entryTimeMillis) {
+        Optional<TopicView> topic = topics.topic(batch.topicId());
+        int queueId = batch.queueId();
+        if (topic.isEmpty() || (!topic.get().hasQueue(queueId) && !batch.hasGroups())) {
+            return new PublishOutcome.NoSuchQueue();
+        }
+        int row = rowOf(batch);
+        if (isDuplicate(batch, row)) {
+            return duplicate(batch, row);
+        }
+        long base = hold.isPresent()
+                ? hold(logIndex, hold.get(), entryTimeMillis)
+                : append(topic.get(), logIndex, batch, entryTimeMillis);
+        if (batch.producer() != 0) {
+            long idCounter =
+                    features.isOn(Feature.REPETITIONS_BY_ID) ? newestId(batch, row) : ProducerSequences.ID_UNKNOWN;
+            producers.remember(logIndex, batch, idCounter, base, entryTimeMillis);
+        }
+        return outcome(base);
+    }
+
+    private MultiOutcome storeAll(long logIndex, List<CompactBatch> batches, long entryTimeMillis) {
+        int topicId = batches.get(0).topicId();
+        Optional<TopicView> topic = topics.topic(topicId);
+        List<PublishOutcome> outcomes = new ArrayList<>(batches.size());
+        int firstOrdinal = 0;
+        for (CompactBatch batch : batches) {
+            outcomes.add(
+                    topic.isPresent() && topic.get().hasQueue(batch.queueId())
+                            ? storePart(topic.get(), logIndex, batch, firstOrdinal, entryTimeMillis)
+                            : new PublishOutcome.NoSuchQueue());
+            firstOrdinal += batch.count();
+        }
+        queues.endEntry(topicId, logIndex);
+        producers.endEntry(logIndex, entryTimeMillis);
+        return new MultiOutcome(outcomes);
+    }
+
+    private PublishOutcome storePart(
+            TopicView topic, long logIndex, CompactBatch batch, int firstOrdinal, long entryTimeMillis) {
+        int row = rowOf(batch);
+        if (isDuplicate(batch, row)) {
+            return duplicate(batch, row);
+        }
+        stored.add(batch.count(), batch.sizeBytes());
+        TagHashes inBatch = tagHashes(batch);
+        TagHashes inEntry = batch.hasAttributes() ? ordinal -> inBatch.tagHash(ordinal - firstOrdinal) : inBatch;
+        long base = queues.appendPart(
+                topic, batch.queueId(), logIndex, firstOrdinal, batch.count(), entryTimeMillis, inEntry);
+        if (batch.producer() != 0) {
+            producers.rememberPart(logIndex, batch, newestId(batch, row), base, entryTimeMillis);
+        }
+        return new PublishOutcome.Stored(base);
+    }
+
+    /** The producer's row for the queue of the batch; negative if it has none. */
+    private int rowOf(CompactBatch batch) {
+        return batch.producer() == 0
+                ? -1
+                : producers.sequences().find(batch.producer(), batch.topicId(), batch.queueId());
+    }
+
+    private boolean isDuplicate(CompactBatch batch, int row) {
+        return row >= 0 && batch.sequence() <= producers.sequences().sequence(row) && !hasNewerIds(batch, row);
+    }
+
+    private PublishOutcome duplicate(CompactBatch batch, int row) {
+        return batch.sequence() == producers.sequences().sequence(row)
+                ? outcome(producers.sequences().baseOffset(row))
+                : new PublishOutcome.Overtaken();
+    }
+
+    /** The counter goes round. */
+    private boolean hasNewerIds(CompactBatch batch, int row) {
+        long known = producers.sequences().idCounter(row);
+        return known != ProducerSequences.ID_UNKNOWN && batch.idCounter() - (int) known > 0;
+    }
+
+    private long hold(long logIndex, HoldCompact hold, long entryTimeMillis) {
+        waiting.hold(logIndex, HeldBatch.of(hold), entryTimeMillis);
+        return WaitingMessage.ticket(logIndex, 0);
+    }
+
+    private static PublishOutcome outcome(long base) {
+        return base == MISPLACED ? new PublishOutcome.Misplaced() : new PublishOutcome.Stored(base);
+    }
+
+    private long append(TopicView topic, long logIndex, CompactBatch batch, long entryTimeMillis) {
+        TagHashes groups = batch.hasGroups() ? hashes(batch, MessageScan::groupHash) : TagHashes.NONE;
+        for (int i = 0; batch.hasGroups() && i < batch.count(); i++) {
+            if (!topic.isFifo() || topic.queueOfGroup(groups.tagHash(i)) != batch.queueId()) {
+                return MISPLACED;
+            }
+        }
+        stored.add(batch.count(), batch.sizeBytes());
+        return queues.append(
+                topic, batch.queueId(), logIndex, 0, batch.count(), entryTimeMillis, tagHashes(batch), groups);
+    }
+
+    private TagHashes tagHashes(CompactBatch batch) {
+        return hashes(batch, MessageScan::tagHash);
+    }
+
+    private TagHashes hashes(CompactBatch batch, ToIntFunction<MessageScan> hash) {
+        if (!batch.hasAttributes()) {
+            return TagHashes.NONE;
+        }
+        int[] hashes = new int[batch.count()];
+        ByteBuffer bytes = batch.bytes();
+        CompactCursor cursor = batch.cursor();
+        while (cursor.next()) {
+            if (cursor.systemLength() == 0) {
+                continue;
+            }
+            if (!scan.scanAttributes(bytes, 0, 0, cursor.systemPosition(), cursor.systemLength())) {
+                throw new IllegalStateException("stored attributes are corrupt: " + scan.problem());
+            }
+            hashes[cursor.ordinal()] = hash.applyAsInt(scan);
+        }
+        return ordinal -> hashes[ordinal];
+    }
+
+    /** A batch that was meant for another queue first has older ids than those before it. */
+    private int newestId(CompactBatch batch, int row) {
+        ProducerSequences sequences = producers.sequences();
+        boolean older =
+                row >= 0 && sequences.idCounter(row) != ProducerSequences.ID_UNKNOWN && !hasNewerIds(batch, row);
+        return older ? (int) sequences.idCounter(row) : batch.idCounter();
+    }
+
+    /** Producers count by the topic's name, and perhaps from 1 again: a new batch must not pass for a repetition. */
+    private void topicReturned(int topicId, boolean renamed) {
+        ProducerSequences sequences = producers.sequences();
+        for (int row : sequences.rowsOf(topicId)) {
+            if (renamed || sequences.idCounter(row) == ProducerSequences.ID_UNKNOWN) {
+                producers.forget(row);
+            }
+        }
+    }
+
+    @Override
+    public void index(StateStore.Batch batch) {
+        producers.writeTo(batch);
+    }
+}

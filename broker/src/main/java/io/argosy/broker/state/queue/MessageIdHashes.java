@@ -1,0 +1,78 @@
+package io.argosy.broker.state.queue;
+
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.Release.Place;
+import io.argosy.broker.state.message.SystemFields;
+import io.argosy.wire.batch.BytesHash;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What tells messages of one topic again that their producer sends twice: hashes of their ids, salted with producer and
+ * topic. One message after the other.
+ */
+final class MessageIdHashes {
+
+    private final PublishBatch batch;
+    private final ByteBuffer bytes;
+    private final int count;
+    private final long highSeed;
+    private final long lowSeed;
+
+    private int ordinal;
+    private int position;
+    private long high;
+    private long low;
+
+    private MessageIdHashes(PublishBatch batch, int topicId, int first, int count, int position) {
+        this.batch = batch;
+        this.bytes = batch.encode();
+        this.count = count;
+        this.ordinal = first;
+        this.position = position;
+        long topicSalt = BytesHash.mix(topicId);
+        this.highSeed = batch.clientHashHigh() ^ topicSalt;
+        this.lowSeed = batch.clientHashLow() ^ topicSalt;
+    }
+
+    static MessageIdHashes of(PublishBatch batch) {
+        return new MessageIdHashes(batch, batch.topicId(), 0, batch.count(), batch.messagesPosition());
+    }
+
+    /** One for each place. */
+    static List<MessageIdHashes> of(PublishBatch batch, List<Place> places) {
+        List<MessageIdHashes> all = new ArrayList<>(places.size());
+        int first = 0;
+        int position = batch.messagesPosition();
+        for (Place place : places) {
+            all.add(new MessageIdHashes(batch, place.topicId(), first, place.count(), position));
+            for (int left = place.count(); left > 0; left--) {
+                position += batch.messageLength(first++);
+            }
+        }
+        return all;
+    }
+
+    int count() {
+        return count;
+    }
+
+    void next() {
+        int length = batch.messageLength(ordinal++);
+        long id = SystemFields.messageIdOf(bytes, position, length);
+        position += length;
+        int idPosition = (int) (id >> 32);
+        int idLength = id == SystemFields.ABSENT ? 0 : (int) id;
+        high = BytesHash.hash(bytes, Math.max(idPosition, 0), idLength, highSeed);
+        low = BytesHash.hash(bytes, Math.max(idPosition, 0), idLength, lowSeed);
+    }
+
+    long high() {
+        return high;
+    }
+
+    long low() {
+        return low;
+    }
+}

@@ -1,0 +1,382 @@
+package io.argosy.broker.state.queue;
+
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.Hold;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.Release.Place;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.pending.HeldBatch;
+import io.argosy.broker.state.pending.WaitingMessage;
+import io.argosy.broker.state.pending.WaitingMessages;
+import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.raft.Entry;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * PUBLISH entries: gives each message that was not stored before the next offset of its queue, in log order.
+ *
+ * <p>Ids of the window are kept in the store as well, so that a restart does not depend on reading a minute of the log
+ * again (which may be gigabytes, and damaged). One key per run in {@link Family#RECENT_IDS}: log index of the run's
+ * first PUBLISH entry (8, big endian). The value is version 1 (1) and then, for each entry with a client hash: time
+ * (8), queue (4), offset of the first new message (8), messages (2), new messages (2), and the hash of each new one
+ * (16). An entry whose tickets have gaps has such a block for each part without one.
+ *
+ * <p>Keys are removed at the head; {@link Family#META} keeps the first that counts, under {@code recent-ids-floor}, so
+ * that opening never steps over removed ones.
+ */
+public final class PublishApplier implements CommandApplier {
+
+    /** How long an id is remembered, in entry time. */
+    public static final long WINDOW_MILLIS = 60_000;
+
+    /** How many messages are remembered at most. */
+    static final int IDS_MAX = 4_000_000;
+
+    private static final byte[] FLOOR_KEY = "recent-ids-floor".getBytes(StandardCharsets.US_ASCII);
+    private static final byte LAYOUT_VERSION = 1;
+    /** In place of a queue, for messages that wait for their time. */
+    private static final int WAITING = -1;
+
+    private static final long MARK_MILLIS = 1000;
+    private static final int BLOCK_HEADER_BYTES = 24;
+    private static final int IDS_BYTES_KEPT = 64 << 10;
+
+    private final TopicTable topics;
+    private final QueueIndex queues;
+    private final WaitingMessages waiting;
+    private final FeatureLevel features;
+    private RecentIds recent;
+
+    // What the current run adds to the store: see the class.
+    private ByteBuffer ids = ByteBuffer.allocate(4096);
+    private long runKey;
+
+    // Entries with ids since the start, and which of them stand under which keys: about one mark per second.
+    private long entriesSeen;
+    private final ArrayDeque<Mark> marks = new ArrayDeque<>();
+
+    private boolean[] duplicate = new boolean[16];
+    private long[] offsets = new long[16];
+
+    private final StoredTotals stored = new StoredTotals();
+
+    private static final class Mark {
+        final long firstKey;
+        final long sinceMillis;
+        long lastKey;
+        long entriesEnd;
+
+        Mark(long firstKey, long sinceMillis) {
+            this.firstKey = firstKey;
+            this.sinceMillis = sinceMillis;
+            this.lastKey = firstKey;
+        }
+    }
+
+    /** Loads what the store holds. */
+    public PublishApplier(
+            StateStore store, TopicTable topics, QueueIndex queues, WaitingMessages waiting, FeatureLevel features) {
+        this(store, topics, queues, waiting, features, new RecentIds(WINDOW_MILLIS, IDS_MAX));
+    }
+
+    PublishApplier(
+            StateStore store,
+            TopicTable topics,
+            QueueIndex queues,
+            WaitingMessages waiting,
+            FeatureLevel features,
+            RecentIds recent) {
+        this.features = features;
+        this.waiting = waiting;
+        this.topics = topics;
+        this.queues = queues;
+        this.recent = recent;
+        load(store);
+    }
+
+    @Override
+    public void reload(StateStore store) {
+        recent = recent.emptied();
+        entriesSeen = 0;
+        marks.clear();
+        ids.clear();
+        load(store);
+    }
+
+    private void load(StateStore store) {
+        byte[] floor = store.get(Family.META, FLOOR_KEY).orElse(key(0));
+        store.scan(Family.RECENT_IDS, floor, key(Long.MAX_VALUE), (key, value) -> {
+            restore(ByteBuffer.wrap(key).getLong(), ByteBuffer.wrap(value));
+            return true;
+        });
+    }
+
+    private void restore(long key, ByteBuffer value) {
+        if (value.get() != LAYOUT_VERSION) {
+            throw new IllegalStateException("recent ids at " + key + " are stored in an unknown layout");
+        }
+        while (value.hasRemaining()) {
+            long timeMillis = value.getLong();
+            int queueId = value.getInt();
+            long base = value.getLong();
+            int messageCount = value.getShort() & 0xffff;
+            int added = value.getShort() & 0xffff;
+            recent.expire(timeMillis);
+            for (int i = 0; i < added; i++) {
+                long high = value.getLong();
+                long low = value.getLong();
+                recent.add(high, low, queueId, base + i);
+            }
+            recent.endEntry(timeMillis, messageCount, added);
+            mark(key, timeMillis);
+        }
+    }
+
+    /** Any thread. */
+    public StoredTotals stored() {
+        return stored;
+    }
+
+    @Override
+    public Set<Command.Kind> kinds() {
+        return Set.of(Command.Kind.PUBLISH, Command.Kind.HOLD);
+    }
+
+    @Override
+    public Object sequence(Entry entry, ByteBuffer payload, long entryTimeMillis) {
+        Optional<Hold> hold =
+                Command.kindOf(payload) == Command.Kind.HOLD ? Optional.of(Hold.decode(payload)) : Optional.empty();
+        PublishBatch batch = hold.isPresent() ? hold.get().messages() : PublishBatch.of(payload);
+        Optional<TopicView> topic = topics.topic(batch.topicId());
+        if (topic.isEmpty() || !topic.get().hasQueue(batch.queueId())) {
+            return new PublishOutcome.NoSuchQueue();
+        }
+        if (hold.isPresent()) {
+            return hold(hold.get(), entry.index(), entryTimeMillis);
+        }
+        long base = queues.nextOffset(topic.get(), batch.queueId());
+        int duplicates = findDuplicates(entry.index(), batch, batch.queueId(), base, entryTimeMillis);
+        TagHashes groups = topic.get().isFifo() ? TagHashes.ofGroups(batch) : TagHashes.NONE;
+        stored.add(batch.count() - duplicates, payload.remaining());
+        if (duplicates == 0) {
+            queues.append(
+                    topic.get(),
+                    batch.queueId(),
+                    entry.index(),
+                    0,
+                    batch.count(),
+                    entryTimeMillis,
+                    batch::tagHash,
+                    groups);
+            return new PublishOutcome.Stored(base);
+        }
+        appendNewOnes(topic.get(), batch, entry.index(), entryTimeMillis, groups);
+        long[] all = new long[batch.count()];
+        System.arraycopy(offsets, 0, all, 0, all.length);
+        return new PublishOutcome.SomeDuplicates(all);
+    }
+
+    /** Messages that wait are known by their tickets, in place of offsets. */
+    private PublishOutcome hold(Hold hold, long logIndex, long entryTimeMillis) {
+        PublishBatch batch = hold.messages();
+        long base = WaitingMessage.ticket(logIndex, 0);
+        int duplicates = findDuplicates(logIndex, batch, WAITING, base, entryTimeMillis);
+        HeldBatch held = HeldBatch.of(hold);
+        if (duplicates == 0) {
+            waiting.hold(logIndex, held, entryTimeMillis);
+            return new PublishOutcome.Stored(base);
+        }
+        for (int i = 0; i < batch.count(); i++) {
+            if (!duplicate[i]) {
+                waiting.holdAlone(offsets[i], held, i, entryTimeMillis);
+            }
+        }
+        return new PublishOutcome.SomeDuplicates(Arrays.copyOf(offsets, batch.count()));
+    }
+
+    /** Fills {@link #duplicate} and {@link #offsets}; returns how many are duplicates. */
+    private int findDuplicates(long logIndex, PublishBatch batch, int queueId, long base, long timeMillis) {
+        if (batch.clientHashHigh() == 0 && batch.clientHashLow() == 0) {
+            return 0;
+        }
+        return findDuplicates(logIndex, MessageIdHashes.of(batch), queueId, base, timeMillis);
+    }
+
+    private int findDuplicates(long logIndex, MessageIdHashes hashes, int queueId, long base, long timeMillis) {
+        int count = hashes.count();
+        if (duplicate.length < count) {
+            duplicate = new boolean[count];
+            offsets = new long[count];
+        }
+        recent.expire(timeMillis);
+        // Offsets have no gaps. A ticket is the place in the entry, so that the log alone tells whose it is.
+        boolean byPlace = queueId == WAITING && features.isOn(Feature.WAITING_IN_LOG);
+        int duplicates = 0;
+        int first = 0;
+        int added = 0;
+        int blockPosition = beginBlock(logIndex, count, queueId, base, timeMillis);
+        for (int i = 0; i < count; i++) {
+            hashes.next();
+            duplicate[i] = recent.find(hashes.high(), hashes.low());
+            if (duplicate[i]) {
+                // A ticket is no offset, and an offset no ticket: it could name another message.
+                offsets[i] = (recent.foundQueueId() == WAITING) == (queueId == WAITING) ? recent.foundOffset() : 0;
+                duplicates++;
+            } else {
+                if (byPlace && i > first + added) {
+                    endBlock(blockPosition, i - first, added, timeMillis);
+                    blockPosition = beginBlock(logIndex, count - i, queueId, base + i, timeMillis);
+                    first = i;
+                    added = 0;
+                }
+                offsets[i] = base + first + added;
+                recent.add(hashes.high(), hashes.low(), queueId, offsets[i]);
+                ids.putLong(hashes.high()).putLong(hashes.low());
+                added++;
+            }
+        }
+        endBlock(blockPosition, count - first, added, timeMillis);
+        return duplicates;
+    }
+
+    /** Where a message is in its topic. */
+    public record Slot(int queueId, long offset) {}
+
+    /** Those of messages for several queues, which are stored together or not at all, that were stored before. */
+    public List<Slot> findStored(PublishBatch batch, List<Place> places, long entryTimeMillis) {
+        recent.expire(entryTimeMillis);
+        List<Slot> found = new ArrayList<>();
+        for (MessageIdHashes hashes : MessageIdHashes.of(batch, places)) {
+            for (int left = hashes.count(); left > 0; left--) {
+                hashes.next();
+                if (recent.find(hashes.high(), hashes.low())) {
+                    found.add(new Slot(recent.foundQueueId(), recent.foundOffset()));
+                }
+            }
+        }
+        return found;
+    }
+
+    /** Stores messages of which {@link #findStored} found none, in queues that exist. */
+    public List<Slot> storeTogether(PublishBatch batch, List<Place> places, long logIndex, long entryTimeMillis) {
+        List<Slot> slots = new ArrayList<>(batch.count());
+        List<MessageIdHashes> hashes = MessageIdHashes.of(batch, places);
+        boolean fifo = places.stream()
+                .anyMatch(place -> topics.topic(place.topicId()).orElseThrow().isFifo());
+        TagHashes groups = fifo ? TagHashes.ofGroups(batch) : TagHashes.NONE;
+        int first = 0;
+        for (int i = 0; i < places.size(); i++) {
+            Place place = places.get(i);
+            TopicView topic = topics.topic(place.topicId()).orElseThrow();
+            long base = queues.append(
+                    topic,
+                    place.queueId(),
+                    logIndex,
+                    first,
+                    place.count(),
+                    entryTimeMillis,
+                    batch::tagHash,
+                    topic.isFifo() ? groups : TagHashes.NONE);
+            findDuplicates(logIndex, hashes.get(i), place.queueId(), base, entryTimeMillis);
+            for (int k = 0; k < place.count(); k++) {
+                slots.add(new Slot(place.queueId(), base + k));
+            }
+            first += place.count();
+        }
+        stored.add(batch.count(), batch.encode().remaining());
+        return slots;
+    }
+
+    /** Room for the block of one entry; returns where it begins. The two counts are filled in at its end. */
+    private int beginBlock(long logIndex, int count, int queueId, long base, long timeMillis) {
+        int needed = 1 + BLOCK_HEADER_BYTES + 16 * count;
+        if (ids.remaining() < needed) {
+            int longer = Math.max(ids.capacity() * 2, ids.position() + needed);
+            ids = ByteBuffer.allocate(longer).put(ids.flip());
+        }
+        if (ids.position() == 0) {
+            runKey = logIndex;
+            ids.put(LAYOUT_VERSION);
+        }
+        int position = ids.position();
+        ids.putLong(timeMillis)
+                .putInt(queueId)
+                .putLong(base)
+                .putShort((short) 0)
+                .putShort((short) 0);
+        return position;
+    }
+
+    private void endBlock(int position, int count, int added, long timeMillis) {
+        ids.putShort(position + 20, (short) count).putShort(position + 22, (short) added);
+        recent.endEntry(timeMillis, count, added);
+        mark(runKey, timeMillis);
+    }
+
+    private void mark(long key, long timeMillis) {
+        entriesSeen++;
+        Mark last = marks.peekLast();
+        if (last == null || (last.sinceMillis + MARK_MILLIS <= timeMillis && last.lastKey != key)) {
+            last = new Mark(key, timeMillis);
+            marks.add(last);
+        }
+        last.lastKey = key;
+        last.entriesEnd = entriesSeen;
+    }
+
+    private void appendNewOnes(TopicView topic, PublishBatch batch, long logIndex, long timeMillis, TagHashes groups) {
+        int first = 0;
+        while (first < batch.count()) {
+            int end = first;
+            while (end < batch.count() && !duplicate[end]) {
+                end++;
+            }
+            if (end > first) {
+                queues.append(topic, batch.queueId(), logIndex, first, end - first, timeMillis, batch::tagHash, groups);
+            }
+            first = end + 1;
+        }
+    }
+
+    @Override
+    public void index(StateStore.Batch batch) {
+        if (ids.position() > 0) {
+            batch.put(Family.RECENT_IDS, key(runKey), Arrays.copyOf(ids.array(), ids.position()));
+            ids.clear();
+            if (ids.capacity() > IDS_BYTES_KEPT) {
+                ids = ByteBuffer.allocate(IDS_BYTES_KEPT);
+            }
+        }
+        removeForgotten(batch);
+    }
+
+    private void removeForgotten(StateStore.Batch batch) {
+        long from = -1;
+        long to = -1;
+        while (marks.size() > 1 && marks.getFirst().entriesEnd <= recent.forgottenEntries()) {
+            long first = marks.removeFirst().firstKey;
+            from = from < 0 ? first : from;
+            to = marks.getFirst().firstKey;
+        }
+        if (from >= 0) {
+            batch.deleteRange(Family.RECENT_IDS, key(from), key(to));
+            batch.put(Family.META, FLOOR_KEY, key(to));
+        }
+    }
+
+    private static byte[] key(long logIndex) {
+        return ByteBuffer.allocate(8).putLong(logIndex).array();
+    }
+}

@@ -1,0 +1,664 @@
+package io.argosy.broker.state.queue;
+
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.raft.Entry;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongBinaryOperator;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where the messages of each queue lie in the log: one {@link IndexRow} per {@link MessageRun}, or per several runs of
+ * multi-queue entries, which an {@link IndexBuffer} collects. A queue costs nothing until it is used; then three
+ * numbers, which are read from the store at their first use after a restart. Written on the applier thread, read by
+ * all.
+ *
+ * <p>A trim moves one point for all queues ({@link Family#META} under {@code trim}: log index (8), time (8)); the first
+ * offset of a queue follows from it, and is searched when it is needed. Keys of trimmed messages are removed a few at a
+ * time with later runs; the last key of a queue stays, because it says where the queue goes on.
+ */
+public final class QueueIndex implements CommandApplier, QueueEnds {
+
+    private static final byte[] TRIM_KEY = "trim".getBytes(StandardCharsets.US_ASCII);
+    private static final long UNKNOWN = -1;
+
+    private final StateStore store;
+    private final TopicTable topics;
+    private final List<QueueListener> listeners = new CopyOnWriteArrayList<>();
+
+    private volatile @Nullable Slots[] byTopicId = new @Nullable Slots[16];
+    private volatile TrimPoint trim;
+    private final IndexBuffer.Limits bufferLimits;
+    private volatile IndexBuffer buffer;
+    private final LongAdder appended = new LongAdder();
+
+    // Applier thread only.
+    private final List<PendingWrite> pending = new ArrayList<>();
+    private boolean trimChanged;
+    private LongBinaryOperator trimmable = (trimmedIndex, wantedIndex) -> wantedIndex;
+
+    /** The trim as of the last entry sequenced; readers see it once they see all messages that it was to judge. */
+    private TrimPoint sequencedTrim;
+
+    private int[] touched = new int[16];
+    private int touchedCount;
+    private final IndexSweep sweep = new IndexSweep(this::isTrimmed);
+
+    /** Messages in entries up to the index are gone; so are those that their topic kept long enough at the time. */
+    private record TrimPoint(long logIndex, long timeMillis, long generation) {}
+
+    /** Without a value it is a deletion: of the range, or of the key if there is no range end. */
+    @SuppressWarnings("ArrayRecordComponent") // handed straight to the store, never compared
+    private record PendingWrite(byte[] key, byte @Nullable [] value, byte @Nullable [] rangeEnd) {}
+
+    /** Loads what the store holds. */
+    public QueueIndex(StateStore store, TopicTable topics) {
+        this(store, topics, IndexBuffer.Limits.DEFAULT);
+    }
+
+    QueueIndex(StateStore store, TopicTable topics, IndexBuffer.Limits bufferLimits) {
+        this.store = store;
+        this.topics = topics;
+        this.bufferLimits = bufferLimits;
+        this.buffer = storedBuffer(store, topics, bufferLimits, pending);
+        this.trim = storedTrim(store, 1);
+        this.sequencedTrim = trim;
+        topics.onDelete(this::topicDeleted);
+        topics.onGrow(this::topicGrows);
+    }
+
+    private static IndexBuffer storedBuffer(
+            StateStore store, TopicTable topics, IndexBuffer.Limits limits, List<PendingWrite> writes) {
+        return new IndexBuffer(
+                store,
+                topicId -> topics.stored(topicId).isPresent(),
+                limits,
+                (key, value) -> writes.add(new PendingWrite(key, value, null)));
+    }
+
+    private static TrimPoint storedTrim(StateStore store, long generation) {
+        return store.get(Family.META, TRIM_KEY)
+                .map(ByteBuffer::wrap)
+                .map(value -> new TrimPoint(value.getLong(), value.getLong(), generation))
+                .orElse(new TrimPoint(0, 0, 0));
+    }
+
+    /** Called for new messages; register before the first entry is applied. */
+    public void onAdvance(QueueListener listener) {
+        listeners.add(listener);
+    }
+
+    /**
+     * Set before the first entry is applied.
+     *
+     * @param limit from the index of the last trim and the one that the next asks for, to how far that may go
+     */
+    public void limitTrims(LongBinaryOperator limit) {
+        trimmable = limit;
+    }
+
+    // ---- any thread ----
+
+    /** Messages that came since this replica started. */
+    public long appended() {
+        return appended.sum();
+    }
+
+    @Override
+    public long minOffset(int topicId, int queueId) {
+        Slots slots = slots(topicId, queueId);
+        TrimPoint point = trim;
+        if (slots == null || point.generation == 0) {
+            return 0;
+        }
+        if (slots.floorGeneration.get(queueId) == point.generation) {
+            return slots.floor.get(queueId);
+        }
+        long max = maxOffset(topicId, queueId);
+        long found = firstLive(topicId, queueId, Math.min(slots.floor.get(queueId), max), max, point);
+        // Two readers may write for different trims: both write lower bounds of the truth, and the higher one stays.
+        slots.floor.accumulateAndGet(queueId, found, Math::max);
+        slots.floorGeneration.accumulateAndGet(queueId, point.generation, Math::max);
+        return slots.floor.get(queueId);
+    }
+
+    /** What {@link #minOffset} would be if the log were trimmed now, up to the index and with that entry time. */
+    public long minOffsetAfterTrim(int topicId, int queueId, long upToIndex, long timeMillis) {
+        TrimPoint then = new TrimPoint(Math.max(trim.logIndex, upToIndex), Math.max(trim.timeMillis, timeMillis), 0);
+        return firstLive(topicId, queueId, minOffset(topicId, queueId), maxOffset(topicId, queueId), then);
+    }
+
+    @Override
+    public long maxOffset(int topicId, int queueId) {
+        Slots slots = slots(topicId, queueId);
+        if (slots == null) {
+            return 0;
+        }
+        long known = slots.visible.get(queueId);
+        if (known != UNKNOWN) {
+            return known;
+        }
+        long stored = storedEnd(topicId, queueId);
+        // The applier may have gone on meanwhile: then its number is the newer one.
+        slots.visible.compareAndSet(queueId, UNKNOWN, stored);
+        return slots.visible.get(queueId);
+    }
+
+    /**
+     * The runs that hold the messages from the offset on, cut to it and to the maximum, ascending and without a gap.
+     * Starts at {@link #minOffset} if the offset lies below; empty at or after {@link #maxOffset}.
+     */
+    public List<MessageRun> locate(int topicId, int queueId, long offset, int messagesMax) {
+        return locate(topicId, queueId, offset, messagesMax, Integer.MAX_VALUE);
+    }
+
+    /** As {@link #locate(int, int, long, int)}, and not more runs than the maximum. */
+    public List<MessageRun> locate(int topicId, int queueId, long offset, int messagesMax, int runsMax) {
+        long from = Math.max(offset, minOffset(topicId, queueId));
+        long to = Math.min(maxOffset(topicId, queueId), from + messagesMax);
+        List<MessageRun> runs = new ArrayList<>();
+        if (from >= to) {
+            return runs;
+        }
+        Predicate<IndexRow> collect = row -> {
+            for (MessageRun run : row.runs()) {
+                if (run.endOffset() > from && run.baseOffset() < to) {
+                    runs.add(run.between(from, to));
+                    if (run.endOffset() >= to || runs.size() >= runsMax) {
+                        return false;
+                    }
+                }
+            }
+            return true;
+        };
+        // Rows are missing if they were trimmed or deleted meanwhile.
+        Optional<IndexRow> first = lastRowBelow(topicId, queueId, from + 1);
+        if (first.isEmpty() || collect.test(first.get())) {
+            scanRows(topicId, queueId, from + 1, to, collect);
+        }
+        return runs;
+    }
+
+    /**
+     * The first offset whose message was stored at or after the time; {@link #maxOffset} if there is none.
+     *
+     * @param timestampMillis entry time
+     */
+    public long offsetAt(int topicId, int queueId, long timestampMillis) {
+        long low = minOffset(topicId, queueId);
+        long high = maxOffset(topicId, queueId);
+        return search(topicId, queueId, low, high, run -> run.timestampMillis() >= timestampMillis);
+    }
+
+    /** When the message was stored; the next one that there is, if it is deleted, and empty if there is none. */
+    public OptionalLong millisAt(int topicId, int queueId, long offset) {
+        return locate(topicId, queueId, offset, 1).stream()
+                .mapToLong(MessageRun::timestampMillis)
+                .findFirst();
+    }
+
+    /** When the newest message was stored; empty if there is none. */
+    public OptionalLong newestMillis(int topicId, int queueId) {
+        long newest = maxOffset(topicId, queueId) - 1;
+        return newest < minOffset(topicId, queueId) ? OptionalLong.empty() : millisAt(topicId, queueId, newest);
+    }
+
+    /** The offset that a message of an entry got; empty if it came into no queue, or is deleted. */
+    public OptionalLong offsetOf(int topicId, int queueId, long logIndex, int ordinal) {
+        long end = maxOffset(topicId, queueId);
+        long from = search(topicId, queueId, minOffset(topicId, queueId), end, run -> run.logIndex() >= logIndex);
+        while (from < end) {
+            Optional<MessageRun> run = runAtOrAfter(topicId, queueId, from);
+            if (run.isEmpty() || run.get().logIndex() != logIndex) {
+                return OptionalLong.empty();
+            }
+            int place = ordinal - run.get().firstOrdinal();
+            if (place >= 0 && place < run.get().count()) {
+                return OptionalLong.of(run.get().baseOffset() + place);
+            }
+            from = run.get().endOffset();
+        }
+        return OptionalLong.empty();
+    }
+
+    /** The first offset whose message came with the entry or a later one; {@link #maxOffset} if there is none. */
+    public long offsetFrom(int topicId, int queueId, long logIndex) {
+        long low = minOffset(topicId, queueId);
+        long high = maxOffset(topicId, queueId);
+        // Who follows a topic asks this of all its queues again and again, and most have nothing new.
+        if (low == high
+                || lastBelow(topicId, queueId, high)
+                        .filter(run -> run.logIndex() < logIndex)
+                        .isPresent()) {
+            return high;
+        }
+        return search(topicId, queueId, low, high, run -> run.logIndex() >= logIndex);
+    }
+
+    /** The run with the last message before the offset, cut to it; empty if there is none. */
+    public Optional<MessageRun> before(int topicId, int queueId, long offset) {
+        long first = minOffset(topicId, queueId);
+        return lastBelow(topicId, queueId, offset)
+                .filter(run -> run.endOffset() > first && offset > first)
+                .map(run -> run.between(first, offset));
+    }
+
+    /** Messages in entries up to here are gone, on all replicas; 0 before the first trim. */
+    public long trimIndex() {
+        return trim.logIndex;
+    }
+
+    /** Differs from what it was whenever messages may have gone since; 0 if none ever did. */
+    public long trims() {
+        return trim.generation;
+    }
+
+    private Optional<MessageRun> runAt(int topicId, int queueId, long offset) {
+        return lastBelow(topicId, queueId, offset + 1).filter(run -> run.endOffset() > offset);
+    }
+
+    private Optional<MessageRun> runAtOrAfter(int topicId, int queueId, long offset) {
+        return runAt(topicId, queueId, offset).or(() -> firstFrom(topicId, queueId, offset));
+    }
+
+    private Optional<MessageRun> lastBelow(int topicId, int queueId, long offset) {
+        return lastRowBelow(topicId, queueId, offset).map(row -> row.lastBelow(offset));
+    }
+
+    /** The first run of the first row that starts at or after the offset. */
+    private Optional<MessageRun> firstFrom(int topicId, int queueId, long offset) {
+        List<MessageRun> found = new ArrayList<>(1);
+        scanRows(topicId, queueId, offset, Long.MAX_VALUE, row -> {
+            found.add(row.runs().get(0));
+            return false;
+        });
+        return found.stream().findFirst();
+    }
+
+    /** The last row that starts below the offset. */
+    private Optional<IndexRow> lastRowBelow(int topicId, int queueId, long offset) {
+        Optional<IndexRow> open = buffer.openRow(topicId, queueId).filter(row -> row.baseOffset() < offset);
+        if (open.isPresent()) {
+            return open;
+        }
+        List<IndexRow> found = new ArrayList<>(1);
+        store.scanBackwards(
+                Family.QUEUE_INDEX, key(topicId, queueId, 0), key(topicId, queueId, offset), (key, value) -> {
+                    found.add(IndexRow.of(key, value));
+                    return false;
+                });
+        return found.stream().findFirst();
+    }
+
+    /** Visits the rows that start in [from, to), until the visitor returns false. */
+    private void scanRows(int topicId, int queueId, long from, long to, Predicate<IndexRow> visitor) {
+        // The buffer is read first, because a row moves from the buffer to the store.
+        Optional<IndexRow> open =
+                buffer.openRow(topicId, queueId).filter(row -> row.baseOffset() >= from && row.baseOffset() < to);
+        long storedTo = open.map(IndexRow::baseOffset).orElse(to);
+        boolean[] wantsMore = {true};
+        store.scan(Family.QUEUE_INDEX, key(topicId, queueId, from), key(topicId, queueId, storedTo), (key, value) -> {
+            wantsMore[0] = visitor.test(IndexRow.of(key, value));
+            return wantsMore[0];
+        });
+        if (wantsMore[0] && open.isPresent()) {
+            var unused = visitor.test(open.get());
+        }
+    }
+
+    private long storedEnd(int topicId, int queueId) {
+        return lastBelow(topicId, queueId, Long.MAX_VALUE)
+                .map(MessageRun::endOffset)
+                .orElse(0L);
+    }
+
+    /** Log index and time ascend with the offset, so that the first one alive can be searched for by halving. */
+    private long firstLive(int topicId, int queueId, long floor, long max, TrimPoint point) {
+        long keptSince = keptSince(topicId, point);
+        Optional<MessageRun> first = runAtOrAfter(topicId, queueId, floor);
+        if (first.isPresent() && live(first.get(), point, keptSince)) {
+            return Math.min(max, Math.max(floor, first.get().baseOffset()));
+        }
+        return search(topicId, queueId, floor, max, run -> live(run, point, keptSince));
+    }
+
+    /**
+     * The first offset in [low, high) whose run passes; high if none does. Those that pass come after those that do
+     * not. Keys may be removed meanwhile, but only of messages that are gone: what is missing counts as not passing.
+     */
+    private long search(int topicId, int queueId, long low, long high, Predicate<MessageRun> passes) {
+        long from = low;
+        long to = high;
+        while (from < to) {
+            long middle = from + (to - from) / 2;
+            Optional<MessageRun> run = runAtOrAfter(topicId, queueId, middle);
+            if (run.isEmpty() || run.get().baseOffset() >= to || passes.test(run.get())) {
+                to = run.isPresent() && run.get().baseOffset() < middle
+                        ? Math.max(from, run.get().baseOffset())
+                        : middle;
+            } else {
+                from = run.get().endOffset();
+            }
+        }
+        long found = from;
+        return runAtOrAfter(topicId, queueId, found)
+                .map(run -> Math.max(found, run.baseOffset()))
+                .filter(offset -> offset < high)
+                .orElse(high);
+    }
+
+    /** Entry time of the oldest messages that the topic keeps. */
+    private long keptSince(int topicId, TrimPoint point) {
+        return topics.stored(topicId)
+                .map(topic ->
+                        point.timeMillis - topic.retentionAt(point.timeMillis).toMillis())
+                .orElse(Long.MIN_VALUE);
+    }
+
+    private boolean isTrimmed(int topicId, MessageRun run) {
+        TrimPoint point = trim;
+        return !live(run, point, keptSince(topicId, point));
+    }
+
+    private static boolean live(MessageRun run, TrimPoint point, long keptSince) {
+        return run.logIndex() > point.logIndex && run.timestampMillis() >= keptSince;
+    }
+
+    // ---- applier thread ----
+
+    /**
+     * Appends messages of one entry to a queue of a topic that exists.
+     *
+     * @return the queue offset of the first
+     */
+    public long append(
+            TopicView topic,
+            int queueId,
+            long logIndex,
+            int firstOrdinal,
+            int count,
+            long timestampMillis,
+            TagHashes tags) {
+        return append(topic, queueId, logIndex, firstOrdinal, count, timestampMillis, tags, TagHashes.NONE);
+    }
+
+    /**
+     * As the other one.
+     *
+     * @param groups hashes of message groups
+     */
+    public long append(
+            TopicView topic,
+            int queueId,
+            long logIndex,
+            int firstOrdinal,
+            int count,
+            long timestampMillis,
+            TagHashes tags,
+            TagHashes groups) {
+        long base = assignOffsets(topic, queueId, count);
+        buffer.close(topic.topicId(), queueId, logIndex);
+        pending.add(new PendingWrite(
+                key(topic.topicId(), queueId, base),
+                MessageRun.encode(logIndex, firstOrdinal, count, timestampMillis, tags, groups),
+                null));
+        return base;
+    }
+
+    /** As {@link #append}, for one batch of a multi-queue entry. Call {@link #endEntry} after the last batch. */
+    long appendPart(
+            TopicView topic,
+            int queueId,
+            long logIndex,
+            int firstOrdinal,
+            int count,
+            long timestampMillis,
+            TagHashes tags) {
+        long base = assignOffsets(topic, queueId, count);
+        byte[] run = MessageRun.encodePart(logIndex, firstOrdinal, count, timestampMillis, tags);
+        buffer.append(topic.topicId(), queueId, base, run);
+        return base;
+    }
+
+    void endEntry(int topicId, long logIndex) {
+        buffer.endEntry(topicId, logIndex);
+    }
+
+    private long assignOffsets(TopicView topic, int queueId, int count) {
+        Slots slots = slotsOf(topic);
+        long base = nextOffset(topic, queueId);
+        if (!slots.touched[queueId]) {
+            slots.touched[queueId] = true;
+            touch(topic.topicId(), queueId);
+        }
+        slots.next[queueId] = Math.addExact(base, count);
+        appended.add(count);
+        return base;
+    }
+
+    /** The offset that the next message of the queue will get. */
+    public long nextOffset(TopicView topic, int queueId) {
+        Slots slots = slotsOf(topic);
+        if (slots.next[queueId] == UNKNOWN) {
+            slots.next[queueId] = maxOffset(topic.topicId(), queueId);
+        }
+        return slots.next[queueId];
+    }
+
+    @Override
+    public void reload(StateStore source) {
+        pending.clear();
+        touchedCount = 0;
+        trimChanged = false;
+        sweep.begin();
+        buffer = storedBuffer(source, topics, bufferLimits, pending);
+        TrimPoint stored = storedTrim(source, trim.generation + 1);
+        synchronized (this) {
+            byTopicId = new @Nullable Slots[16];
+        }
+        trim = stored;
+        sequencedTrim = stored;
+    }
+
+    @Override
+    public Set<Command.Kind> kinds() {
+        return Set.of(Command.Kind.TRIM_LOG);
+    }
+
+    @Override
+    public Object sequence(Entry entry, ByteBuffer payload, long entryTimeMillis) {
+        TrimLog command = TrimLog.decode(payload);
+        // Never above the entry that says so: later messages are not its business.
+        long upTo = trimmable.applyAsLong(sequencedTrim.logIndex, Math.min(command.upToIndex(), entry.index()));
+        sequencedTrim =
+                new TrimPoint(Math.max(sequencedTrim.logIndex, upTo), entryTimeMillis, sequencedTrim.generation + 1);
+        trimChanged = true;
+        return NO_RESULT;
+    }
+
+    private void topicDeleted(int topicId) {
+        forgetSlots(topicId);
+        buffer.topicDeleted(topicId);
+        pending.add(new PendingWrite(key(topicId, 0, 0), null, key(topicId + 1, 0, 0)));
+    }
+
+    @Override
+    public void index(StateStore.Batch batch) {
+        for (PendingWrite write : pending) {
+            if (write.value != null) {
+                batch.put(Family.QUEUE_INDEX, write.key, write.value);
+            } else if (write.rangeEnd != null) {
+                batch.deleteRange(Family.QUEUE_INDEX, write.key, write.rangeEnd);
+            } else {
+                batch.delete(Family.QUEUE_INDEX, write.key);
+            }
+        }
+        pending.clear();
+        if (trimChanged) {
+            batch.put(
+                    Family.META,
+                    TRIM_KEY,
+                    ByteBuffer.allocate(16)
+                            .putLong(sequencedTrim.logIndex)
+                            .putLong(sequencedTrim.timeMillis)
+                            .array());
+        }
+        sweep.run(store, batch);
+    }
+
+    @Override
+    public void visible() {
+        buffer.publish(); // before the offsets, which tell readers what they can find
+        for (int i = 0; i < touchedCount; i += 2) {
+            int topicId = touched[i];
+            int queueId = touched[i + 1];
+            Slots slots = byTopicId[topicId];
+            if (slots == null) {
+                continue; // deleted later in the same run
+            }
+            slots.touched[queueId] = false;
+            long end = slots.next[queueId];
+            slots.visible.set(queueId, end);
+            for (QueueListener listener : listeners) {
+                listener.advanced(topicId, queueId, end);
+            }
+        }
+        touchedCount = 0;
+        if (trimChanged) {
+            // Not earlier: while messages of the same run are not visible yet, a search for the first offset would stop
+            // before them, although this trim covers them too. That would happen only on replicas that applied both in
+            // one run.
+            trimChanged = false;
+            trim = sequencedTrim;
+            sweep.begin();
+        }
+    }
+
+    private void touch(int topicId, int queueId) {
+        if (touchedCount == touched.length) {
+            touched = Arrays.copyOf(touched, touched.length * 2);
+        }
+        touched[touchedCount++] = topicId;
+        touched[touchedCount++] = queueId;
+    }
+
+    // ---- slots ----
+
+    /** Three numbers per queue of one topic. */
+    private static final class Slots {
+
+        /** The offset after the last message that readers see; {@link #UNKNOWN} until it is first needed. */
+        final AtomicLongArray visible;
+
+        /** A lower bound of the first offset that can be read; exact for the trim of floorGeneration. */
+        final AtomicLongArray floor;
+
+        final AtomicLongArray floorGeneration;
+
+        /** The offset after the last message sequenced, on the applier thread: next >= visible. */
+        final long[] next;
+
+        /** Whether the current run appended to the queue. */
+        final boolean[] touched;
+
+        /** @param end of each queue, or {@link #UNKNOWN} */
+        Slots(int queueCount, long end) {
+            visible = new AtomicLongArray(queueCount);
+            floor = new AtomicLongArray(queueCount);
+            floorGeneration = new AtomicLongArray(queueCount);
+            next = new long[queueCount];
+            touched = new boolean[queueCount];
+            Arrays.fill(next, end);
+            for (int i = 0; i < queueCount; i++) {
+                visible.set(i, end);
+            }
+        }
+
+        /** On the applier thread, which alone writes what is not just read from the store. */
+        Slots grown(int queueCount) {
+            Slots more = new Slots(queueCount, UNKNOWN);
+            for (int i = 0; i < next.length; i++) {
+                more.visible.set(i, visible.get(i));
+                more.floor.set(i, floor.get(i));
+                more.floorGeneration.set(i, floorGeneration.get(i));
+                more.next[i] = next[i];
+                more.touched[i] = touched[i];
+            }
+            return more;
+        }
+    }
+
+    /** Null for queues that do not exist. */
+    private @Nullable Slots slots(int topicId, int queueId) {
+        Optional<TopicView> topic = topics.stored(topicId);
+        if (topic.isEmpty() || !topic.get().hasQueue(queueId)) {
+            return null;
+        }
+        return slotsOf(topic.get());
+    }
+
+    private Slots slotsOf(TopicView topic) {
+        @Nullable Slots[] slots = byTopicId;
+        Slots known = topic.topicId() < slots.length ? slots[topic.topicId()] : null;
+        return known == null ? newSlots(topic) : known;
+    }
+
+    /** Under a lock, because readers ask for queues that the applier did not touch since the start. */
+    private synchronized Slots newSlots(TopicView topic) {
+        @Nullable Slots[] slots = byTopicId;
+        if (topic.topicId() >= slots.length) {
+            slots = Arrays.copyOf(slots, Math.max(topic.topicId() + 1, slots.length * 2));
+        }
+        Slots known = slots[topic.topicId()];
+        if (known == null) {
+            // Searching for what cannot be there steps over all keys of the topic before this one, if that was deleted.
+            known = new Slots(topic.queueCount(), topics.isNew(topic) ? 0 : UNKNOWN);
+            slots[topic.topicId()] = known;
+        }
+        byTopicId = slots;
+        return known;
+    }
+
+    /** Readers may go on with what they hold of the old ones: it is a memory of the store. */
+    private synchronized void topicGrows(TopicView topic) {
+        @Nullable Slots[] slots = byTopicId;
+        Slots known = topic.topicId() < slots.length ? slots[topic.topicId()] : null;
+        if (known == null) {
+            newSlots(topic);
+        } else {
+            slots[topic.topicId()] = known.grown(topic.queueCount());
+            byTopicId = slots;
+        }
+    }
+
+    private synchronized void forgetSlots(int topicId) {
+        @Nullable Slots[] slots = byTopicId;
+        if (topicId < slots.length) {
+            slots[topicId] = null;
+        }
+    }
+
+    static byte[] key(int topicId, int queueId, long offset) {
+        return ByteBuffer.allocate(16)
+                .putInt(topicId)
+                .putInt(queueId)
+                .putLong(offset)
+                .array();
+    }
+}

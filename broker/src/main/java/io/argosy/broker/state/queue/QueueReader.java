@@ -1,0 +1,193 @@
+package io.argosy.broker.state.queue;
+
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishMulti;
+import io.argosy.broker.state.command.Release;
+import io.argosy.broker.state.message.Expansion;
+import io.argosy.broker.state.store.RecentlyUsed;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.raft.Entry;
+import io.argosy.raft.RaftNode.DamagedEntryException;
+import io.argosy.raft.RaftNode.LogReader;
+import io.argosy.raft.RaftNode.TrimmedException;
+import io.argosy.wire.batch.BodyCodec;
+import io.argosy.wire.batch.CompactBatch;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+/** Loads the messages of runs from the log: from the tail cache at once, else on the log's reader threads. */
+public final class QueueReader {
+
+    /** How far apart two runs of one read may lie in the log to be fetched by one visit of the disk. */
+    private static final long NEAR_ENTRIES = 256;
+
+    /** The same for multi-queue entries, which are much larger than the runs in them. */
+    private static final long NEAR_MULTI_ENTRIES = 8;
+
+    private static final int DISK_READ_BYTES = 1 << 20;
+
+    private static final long OPEN_BYTES_MAX = 4 << 20;
+    private static final long READ_BYTES_MAX = 8 << 20;
+
+    /** Of heap, for each thing that is kept, beside its bytes. */
+    private static final int KEPT_OVERHEAD_BYTES = 256;
+
+    private final LogReader log;
+    private final TopicTable topics;
+
+    // Consumers that know nothing of batches take a few messages at a time. Each time the whole batch would be read
+    // from the
+    // disk, and opened if it is compressed.
+    private final RecentlyUsed<Entry> read =
+            new RecentlyUsed<>(READ_BYTES_MAX, entry -> entry.payloadBytes() + KEPT_OVERHEAD_BYTES);
+    private final RecentlyUsed<ByteBuffer> opened =
+            new RecentlyUsed<>(OPEN_BYTES_MAX, bodies -> bodies.remaining() + KEPT_OVERHEAD_BYTES);
+
+    /** @param topics compact batches don't name their topic */
+    public QueueReader(LogReader log, TopicTable topics) {
+        this.log = log;
+        this.topics = topics;
+    }
+
+    /**
+     * The messages of the runs, in order, until their bytes reach the maximum; at least one if there is a run. The
+     * future is complete on return if the tail cache had them all.
+     *
+     * @param runs ascending by log index, as {@link QueueIndex#locate} gives them
+     * @return fails (perhaps wrapped, as futures do) with {@link DamagedEntryException} or {@link
+     *     TrimmedException} if that befalls the first run; if a later one, the messages before it are the answer
+     */
+    public CompletableFuture<List<StoredMessage>> read(List<MessageRun> runs, long bytesMax) {
+        return new Reading(runs, bytesMax).go(List.of());
+    }
+
+    private final class Reading {
+
+        private final List<MessageRun> runs;
+        private final long bytesMax;
+        private final List<StoredMessage> messages = new ArrayList<>();
+        private long bytes;
+        private int next;
+
+        Reading(List<MessageRun> runs, long bytesMax) {
+            this.runs = runs;
+            this.bytesMax = bytesMax;
+        }
+
+        /** Takes what the entries and the cache give, then asks the disk for the first one that is missing. */
+        CompletableFuture<List<StoredMessage>> go(List<Entry> fetched) {
+            while (next < runs.size() && (messages.isEmpty() || bytes < bytesMax)) {
+                MessageRun run = runs.get(next);
+                Optional<Entry> entry = fetched(fetched, run.logIndex())
+                        .or(() -> log.cached(run.logIndex()))
+                        .or(() -> read.get(run.logIndex()));
+                if (entry.isEmpty()) {
+                    return fetch(run.logIndex());
+                }
+                take(run, entry.get());
+                next++;
+            }
+            return CompletableFuture.completedFuture(messages);
+        }
+
+        private Optional<Entry> fetched(List<Entry> entries, long index) {
+            if (entries.isEmpty()) {
+                return Optional.empty();
+            }
+            long at = index - entries.get(0).index();
+            return at >= 0 && at < entries.size() ? Optional.of(entries.get((int) at)) : Optional.empty();
+        }
+
+        private CompletableFuture<List<StoredMessage>> fetch(long index) {
+            long near = runs.get(next).sharesEntry() ? NEAR_MULTI_ENTRIES : NEAR_ENTRIES;
+            boolean nearby = next + 1 < runs.size() && runs.get(next + 1).logIndex() - index <= near;
+            return log.read(index, nearby ? DISK_READ_BYTES : 1)
+                    .thenCompose(found -> {
+                        // The answer as well is kept for a while, and counted by the bytes of its messages.
+                        List<Entry> entries = found.stream().map(Entry::owned).toList();
+                        entries.forEach(entry -> read.keep(entry.index(), entry));
+                        return go(entries);
+                    })
+                    .exceptionallyCompose(failure -> !messages.isEmpty() && missing(failure)
+                            ? CompletableFuture.completedFuture(messages)
+                            : CompletableFuture.failedFuture(failure));
+        }
+
+        private boolean missing(Throwable failure) {
+            Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+            return cause instanceof DamagedEntryException || cause instanceof TrimmedException;
+        }
+
+        private void take(MessageRun run, Entry entry) {
+            ByteBuffer payload = Release.storedBy(entry.payload());
+            if (Command.kindOf(payload) == Command.Kind.PUBLISH_COMPACT) {
+                expand(run, CompactBatch.of(payload), 0);
+            } else if (Command.kindOf(payload) == Command.Kind.PUBLISH_MULTI) {
+                PublishMulti.Part part = PublishMulti.partWith(payload, run.firstOrdinal());
+                expand(run, part.batch(), part.firstOrdinal());
+            } else {
+                view(run, PublishBatch.of(payload), Release.targetGroupOf(entry.payload()));
+            }
+        }
+
+        /**
+         * Adds nothing of a batch whose topic is gone for good or whose bodies cannot be decompressed.
+         *
+         * @param batchOrdinal of the batch's first message in its entry
+         */
+        private void expand(MessageRun run, CompactBatch batch, int batchOrdinal) {
+            Optional<Expansion> expansion = topics.stored(batch.topicId())
+                    .flatMap(topic -> bodies(run, batch).map(bodies -> new Expansion(batch, bodies, topic.name())));
+            for (int i = 0; expansion.isPresent() && i < run.count() && (messages.isEmpty() || bytes < bytesMax); i++) {
+                int ordinal = run.firstOrdinal() + i;
+                ByteBuffer message = expansion.get().message(ordinal - batchOrdinal);
+                bytes += message.remaining();
+                messages.add(new StoredMessage(
+                        run.baseOffset() + i, message, run.timestampMillis(), run.logIndex(), ordinal));
+            }
+        }
+
+        private Optional<ByteBuffer> bodies(MessageRun run, CompactBatch batch) {
+            // The cache holds one batch per entry, and the batches of a multi-queue entry are small.
+            if (batch.codec() == BodyCodec.NONE || run.sharesEntry()) {
+                return batch.openBodies();
+            }
+            long logIndex = run.logIndex();
+            return opened.get(logIndex).or(() -> {
+                Optional<ByteBuffer> bodies = batch.openBodies();
+                bodies.ifPresent(found -> opened.keep(logIndex, found));
+                return bodies;
+            });
+        }
+
+        private void view(MessageRun run, PublishBatch batch, Optional<String> targetGroup) {
+            int position = batch.positionOf(run.firstOrdinal());
+            for (int i = 0; i < run.count() && (messages.isEmpty() || bytes < bytesMax); i++) {
+                int ordinal = run.firstOrdinal() + i;
+                int length = batch.messageLength(ordinal);
+                messages.add(new StoredMessage(
+                        run.baseOffset() + i,
+                        own(batch, position, length),
+                        run.timestampMillis(),
+                        run.logIndex(),
+                        ordinal,
+                        targetGroup));
+                position += length;
+                bytes += length;
+            }
+        }
+    }
+
+    /** Copied if little of the entry is meant: a view would keep all of it in memory. */
+    private static ByteBuffer own(PublishBatch batch, int position, int length) {
+        ByteBuffer view = batch.encode().slice(position, length);
+        return length >= batch.encode().remaining() / 4
+                ? view
+                : ByteBuffer.allocate(length).put(view).flip();
+    }
+}

@@ -1,0 +1,781 @@
+package io.argosy.broker.state.store;
+
+import io.argosy.raft.StateMachine.CheckedFile;
+import io.argosy.raft.StateMachine.NoRoomException;
+import io.argosy.raft.node.FailureHook;
+import io.argosy.raft.storage.DiskFullException;
+import io.argosy.raft.storage.FileSystemDisk;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiPredicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.AbstractEventListener;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.BloomFilter;
+import org.rocksdb.Cache;
+import org.rocksdb.Checkpoint;
+import org.rocksdb.ColumnFamilyDescriptor;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.ColumnFamilyOptions;
+import org.rocksdb.CompressionType;
+import org.rocksdb.DBOptions;
+import org.rocksdb.Env;
+import org.rocksdb.FlushJobInfo;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.InfoLogLevel;
+import org.rocksdb.LRUCache;
+import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.Options;
+import org.rocksdb.Priority;
+import org.rocksdb.RateLimiter;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.ReadTier;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.RocksObject;
+import org.rocksdb.Slice;
+import org.rocksdb.SstFileReader;
+import org.rocksdb.Status;
+import org.rocksdb.WriteBatch;
+import org.rocksdb.WriteBufferManager;
+import org.rocksdb.WriteOptions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The state in RocksDB, without a log of its own: the Raft log is the write-ahead log (R40). All families are flushed
+ * as one, so that what a crash leaves is the state at one applied index, which is stored in {@link Family#META} with
+ * each batch. Every error is thrown, and the applier stops the replica.
+ *
+ * <p>Every call that touches the database passes the {@link LifetimeGuard}, so no order of shutdown can reach freed
+ * memory.
+ */
+public final class RocksStateStore implements StateStore {
+
+    private static final byte[] APPLIED_KEY = "applied-index".getBytes(StandardCharsets.US_ASCII);
+
+    /** After a message that says what is damaged. */
+    private static final String WAY_OUT =
+            "It cannot be rebuilt from the log or from another replica: restore the data directory"
+                    + " from a backup, or start with an empty one";
+
+    private static final int BLOOM_BITS = 10;
+    private static final int OPEN_FILES_MAX = 256;
+
+    /** The rate is chosen so that pending compactions take this many seconds, or fewer at the lowest rate. */
+    private static final int COMPACTION_SECONDS = 10;
+
+    private static final long COMPACTION_BYTES_PER_SECOND_MIN = 4 << 20;
+    /**
+     * During a flush: RocksDB has one limit for flushes and compactions, and a writer may have to wait for the flush.
+     */
+    private static final long UNPACED_BYTES_PER_SECOND = 1 << 30;
+
+    private static final int COMPACTION_REFILL_MICROS = 10_000;
+    /** What a compaction works out between two rests. */
+    private static final int COMPACTION_STEP_BYTES = 64 << 10;
+
+    private static final long DELAYED_WRITE_BYTES_PER_SECOND = 16 << 20;
+
+    private static final Logger log = LoggerFactory.getLogger(RocksStateStore.class);
+
+    private final List<RocksObject> owned = new ArrayList<>();
+    private final StateFolder files;
+    private final StateDamage damage;
+    private final AtomicBoolean damageReported = new AtomicBoolean();
+    private final FlushListener flushListener = new FlushListener();
+    private final DBOptions dbOptions;
+    private final ColumnFamilyOptions familyOptions;
+    private final RateLimiter compactionPace;
+
+    private final LifetimeGuard guard = new LifetimeGuard();
+
+    private volatile Runnable beforeFlush = () -> {};
+
+    private RocksDB db;
+    private final Map<Family, ColumnFamilyHandle> handles = new EnumMap<>(Family.class);
+    private final WriteOptions writeOptions;
+    private final ReadOptions readOptions;
+    private final ReadOptions persistedOnly;
+    private volatile long appliedIndex;
+
+    private RocksStateStore(StateFolder files, long memoryBytes, StateDamage damage)
+            throws RocksDBException, IOException {
+        this.files = files;
+        this.damage = damage;
+        Cache cache = own(new LRUCache(memoryBytes, 2));
+        WriteBufferManager writeBuffers = own(new WriteBufferManager(memoryBytes / 2, cache));
+        // Threads that answer calls have priority over compactions; see also paceCompactions.
+        Env.getDefault().lowerThreadPoolCPUPriority(Priority.LOW);
+        this.compactionPace = own(new RateLimiter(UNPACED_BYTES_PER_SECOND, COMPACTION_REFILL_MICROS));
+        this.dbOptions = own(new DBOptions())
+                .setCreateIfMissing(true)
+                .setCreateMissingColumnFamilies(true)
+                .setAtomicFlush(true)
+                .setAvoidFlushDuringShutdown(true)
+                .setMaxOpenFiles(OPEN_FILES_MAX)
+                .setMaxBackgroundJobs(2)
+                .setWriteBufferManager(writeBuffers)
+                .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
+                .setKeepLogFileNum(2)
+                .setMaxLogFileSize(1 << 20)
+                .setStatsDumpPeriodSec(0)
+                .setStatsPersistPeriodSec(0)
+                .setBytesPerSync(1 << 20)
+                .setRateLimiter(compactionPace)
+                .setWritableFileMaxBufferSize(COMPACTION_STEP_BYTES)
+                .setDelayedWriteRate(DELAYED_WRITE_BYTES_PER_SECOND) // else that of the pace
+                .setListeners(List.of(flushListener));
+        BlockBasedTableConfig table = new BlockBasedTableConfig()
+                .setBlockCache(cache)
+                .setCacheIndexAndFilterBlocks(true)
+                .setPinL0FilterAndIndexBlocksInCache(true)
+                .setFilterPolicy(own(new BloomFilter(BLOOM_BITS)))
+                .setFormatVersion(5);
+        this.familyOptions = own(new ColumnFamilyOptions())
+                .setTableFormatConfig(table)
+                .setWriteBufferSize(memoryBytes / 4)
+                .setArenaBlockSize(256 << 10)
+                .setMaxWriteBufferNumber(4)
+                .setCompressionType(CompressionType.LZ4_COMPRESSION);
+        this.writeOptions = own(new WriteOptions()).setDisableWAL(true);
+        this.readOptions = own(new ReadOptions());
+        this.persistedOnly = own(new ReadOptions()).setReadTier(ReadTier.PERSISTED_TIER);
+        try {
+            this.db = openDatabase(handles);
+        } catch (RocksDBException e) {
+            closeOwned();
+            throw e;
+        }
+        try {
+            requireKnownLayout(db.get(handle(Family.META), readOptions, Layout.key()));
+            this.appliedIndex = readDurableIndex();
+        } catch (RocksDBException | IOException e) {
+            close();
+            throw e;
+        }
+    }
+
+    private static void requireKnownLayout(byte @Nullable [] layout) throws IOException {
+        if (layout != null && ByteBuffer.wrap(layout).getInt() > Layout.KNOWN) {
+            throw new IOException("this state has layout "
+                    + ByteBuffer.wrap(layout).getInt() + ", but this version of Argosy supports " + Layout.KNOWN
+                    + ": start the version that wrote it, or a newer one");
+        }
+    }
+
+    private RocksDB openDatabase(Map<Family, ColumnFamilyHandle> byFamily) throws RocksDBException {
+        List<ColumnFamilyHandle> opened = new ArrayList<>();
+        RocksDB database = RocksDB.open(dbOptions, files.path().toString(), descriptors(), opened);
+        name(opened, byFamily);
+        return database;
+    }
+
+    private List<ColumnFamilyDescriptor> descriptors() {
+        List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
+        descriptors.add(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, familyOptions));
+        for (Family family : Family.values()) {
+            descriptors.add(new ColumnFamilyDescriptor(family.label().getBytes(StandardCharsets.UTF_8), familyOptions));
+        }
+        return descriptors;
+    }
+
+    /**
+     * Called before any flush, those that RocksDB begins by itself too: the log must be durable as far as the state is
+     * about to be (D3). On RocksDB's thread.
+     */
+    public void beforeFlush(Runnable action) {
+        beforeFlush = action;
+    }
+
+    /** Runs on RocksDB's threads without the guard: closing the database waits for them. */
+    private final class FlushListener extends AbstractEventListener {
+
+        FlushListener() {
+            super(EnabledEventCallback.ON_FLUSH_BEGIN, EnabledEventCallback.ON_FLUSH_COMPLETED);
+        }
+
+        @Override
+        public void onFlushBegin(RocksDB flushing, FlushJobInfo info) {
+            compactionPace.setBytesPerSecond(UNPACED_BYTES_PER_SECOND);
+            beforeFlush.run();
+        }
+
+        @Override
+        public void onFlushCompleted(RocksDB flushing, FlushJobInfo info) {
+            paceCompactions(flushing);
+        }
+    }
+
+    /** RocksDB's own family is not used. */
+    private static void name(List<ColumnFamilyHandle> opened, Map<Family, ColumnFamilyHandle> byFamily) {
+        opened.get(0).close();
+        Iterator<ColumnFamilyHandle> inOrder = opened.subList(1, opened.size()).iterator();
+        for (Family family : Family.values()) {
+            byFamily.put(family, inOrder.next());
+        }
+    }
+
+    /**
+     * Opens or creates the store; the state is the one of the last flush before the process ended.
+     *
+     * @param memoryBytes budget of block cache and write buffers together
+     * @throws StateStoreException if RocksDB can't open the folder
+     */
+    public static RocksStateStore open(Path folder, long memoryBytes) {
+        return open(new StateFolder(folder, step -> {}), memoryBytes);
+    }
+
+    /**
+     * As {@link #open(Path, long)}; a folder that is damaged, or was found damaged in an earlier life, is set aside,
+     * and the state begins empty.
+     *
+     * @throws StateStoreException also if it is damaged and cannot be rebuilt
+     */
+    public static RocksStateStore open(Path folder, long memoryBytes, StateDamage damage) {
+        return open(new StateFolder(folder, step -> {}), memoryBytes, damage);
+    }
+
+    static RocksStateStore open(StateFolder files, long memoryBytes) {
+        return open(files, memoryBytes, StateDamage.REFUSED);
+    }
+
+    static RocksStateStore open(StateFolder files, long memoryBytes, StateDamage damage) {
+        Path folder = files.path();
+        try {
+            NativeLibrary.load(folder.resolveSibling("native"));
+            files.recover();
+            Optional<String> noted = files.notedDamage();
+            if (noted.isPresent()) {
+                beginAnew(files, damage, noted.get());
+            }
+            try {
+                return new RocksStateStore(files, memoryBytes, damage);
+            } catch (RocksDBException e) {
+                if (!isDamage(e) || !damage.canBeRebuilt().getAsBoolean()) {
+                    throw e;
+                }
+                beginAnew(files, damage, String.valueOf(e.getMessage()));
+                return new RocksStateStore(files, memoryBytes, damage);
+            }
+        } catch (RocksDBException e) {
+            String message = "cannot open " + folder + ": " + e.getMessage();
+            throw isFullDisk(e)
+                    ? new NoRoomException(message)
+                    : new StateStoreException(message + (isDamage(e) ? ". " + WAY_OUT : ""), e);
+        } catch (IOException e) {
+            String message = "cannot open " + folder + ": " + e.getMessage();
+            throw isFullDisk(e, folder) ? new NoRoomException(message) : new StateStoreException(message, e);
+        }
+    }
+
+    private static void beginAnew(StateFolder files, StateDamage damage, String why) throws IOException {
+        if (!damage.canBeRebuilt().getAsBoolean()) {
+            throw new IOException("it is corrupt: " + why + ". " + WAY_OUT);
+        }
+        Path aside = files.setAside(damage.clock().instant());
+        log.error(
+                "the state store was corrupt: its files were moved aside, and it is being rebuilt from the"
+                        + " log or from another replica folder={} aside={} detail={}",
+                files.path(),
+                aside,
+                why);
+    }
+
+    /** Its files are not what was written, or are gone; not: a full disk, a lock, a newer version. */
+    private static boolean isDamage(RocksDBException e) {
+        Status status = e.getStatus();
+        if (status == null) {
+            return false;
+        }
+        return switch (status.getCode()) {
+            case Corruption, NotFound -> true;
+            // A missing file: RocksDB has a code for it that its Java classes do not know.
+            case IOError -> status.getSubCode() == Status.SubCode.Undefined;
+            default -> false;
+        };
+    }
+
+    /** RocksDB keeps what it could not write, and writes again by itself within seconds of there being room. */
+    private static boolean isFullDisk(RocksDBException e) {
+        return e.getStatus() != null && e.getStatus().getSubCode() == Status.SubCode.NoSpace;
+    }
+
+    private static boolean isFullDisk(IOException e, Path stateFolder) {
+        return FileSystemDisk.isFull(e, stateFolder.toAbsolutePath().resolveSibling(""));
+    }
+
+    private static IOException ioFailure(String what, RocksDBException e) {
+        String message = what + ": " + e.getMessage();
+        return isFullDisk(e) ? new DiskFullException(message) : new IOException(message, e);
+    }
+
+    /** Damage stops the replica: the rest of the files can't be trusted, and the next start rebuilds them. */
+    private RuntimeException failed(String what, RocksDBException e) {
+        if (isFullDisk(e)) {
+            return new NoRoomException(what + ": " + e.getMessage());
+        }
+        StateStoreException failure = new StateStoreException(what + ": " + e.getMessage(), e);
+        if (isDamage(e)) {
+            report(failure);
+        }
+        return failure;
+    }
+
+    private void report(StateStoreException found) {
+        if (!damageReported.compareAndSet(false, true)) {
+            return;
+        }
+        boolean rebuilt = damage.canBeRebuilt().getAsBoolean();
+        log.error(
+                "state store files are corrupt: this replica stops itself on purpose, with exit code {}."
+                        + " {} folder={}",
+                FailureHook.STATE_DAMAGED,
+                rebuilt
+                        ? "Start it again: it moves the files aside and rebuilds the state from its log or from"
+                                + " another replica"
+                        : WAY_OUT,
+                files.path(),
+                found);
+        if (rebuilt) {
+            try {
+                files.noteDamage(String.valueOf(found.getMessage()));
+            } catch (IOException e) {
+                found.addSuppressed(e);
+                log.error("cannot record the corruption for the next start folder={}", files.path(), e);
+            }
+        }
+        damage.onDamage().accept(found);
+    }
+
+    private <T extends RocksObject> T own(T resource) {
+        owned.add(resource);
+        return resource;
+    }
+
+    private ColumnFamilyHandle handle(Family family) {
+        ColumnFamilyHandle handle = handles.get(family);
+        if (handle == null) {
+            throw new IllegalStateException("no family " + family);
+        }
+        return handle;
+    }
+
+    @Override
+    public Optional<byte[]> get(Family family, byte[] key) {
+        guard.enter();
+        try {
+            return Optional.ofNullable(db.get(handle(family), readOptions, key));
+        } catch (RocksDBException e) {
+            throw failed("reading " + family.label() + " failed", e);
+        } finally {
+            guard.exit();
+        }
+    }
+
+    @Override
+    public void scan(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+        byte[] last = scanUntilYield(family, from, to, true, visitor);
+        while (last != null) {
+            byte[] successor = Arrays.copyOf(last, last.length + 1);
+            last = scanUntilYield(family, successor, to, true, visitor);
+        }
+    }
+
+    @Override
+    public void scanBackwards(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+        byte[] last = scanUntilYield(family, from, to, false, visitor);
+        while (last != null) {
+            last = scanUntilYield(family, from, last, false, visitor);
+        }
+    }
+
+    /**
+     * Scans with one iterator. Its bounds keep RocksDB from stepping over deleted keys outside the range.
+     *
+     * @return the last key visited if the scan yielded to a close or restore, null if the scan is complete
+     */
+    private byte @Nullable [] scanUntilYield(
+            Family family, byte[] from, byte[] to, boolean ascending, BiPredicate<byte[], byte[]> visitor) {
+        guard.enter();
+        try {
+            if (Arrays.compareUnsigned(from, to) >= 0) {
+                return null;
+            }
+            try (Slice lower = new Slice(from);
+                    Slice upper = new Slice(to);
+                    ReadOptions bounded = new ReadOptions();
+                    RocksIterator iterator = db.newIterator(
+                            handle(family), bounded.setIterateLowerBound(lower).setIterateUpperBound(upper))) {
+                if (ascending) {
+                    iterator.seek(from);
+                } else {
+                    iterator.seekToLast();
+                }
+                while (iterator.isValid()) {
+                    if (!visitor.test(iterator.key(), iterator.value())) {
+                        return null;
+                    }
+                    if (guard.mustYield()) {
+                        return iterator.key(); // The visitor owns the first copy and may have changed it.
+                    }
+                    if (ascending) {
+                        iterator.next();
+                    } else {
+                        iterator.prev();
+                    }
+                }
+                checkEnd(family, iterator);
+                return null;
+            }
+        } finally {
+            guard.exit();
+        }
+    }
+
+    /** An iterator that met an error looks like one that met the end. */
+    private void checkEnd(Family family, RocksIterator iterator) {
+        try {
+            iterator.status();
+        } catch (RocksDBException e) {
+            throw failed("scanning " + family.label() + " failed", e);
+        }
+    }
+
+    @Override
+    public Batch newBatch() {
+        guard.enter();
+        try {
+            return new RocksBatch();
+        } finally {
+            guard.exit();
+        }
+    }
+
+    @Override
+    public void write(Batch batch, long appliedIndex) {
+        if (appliedIndex < this.appliedIndex) {
+            throw new IllegalArgumentException("applied index " + appliedIndex + " after " + this.appliedIndex);
+        }
+        WriteBatch changes = ((RocksBatch) batch).changes();
+        guard.enter();
+        try {
+            changes.put(
+                    handle(Family.META),
+                    APPLIED_KEY,
+                    ByteBuffer.allocate(8).putLong(appliedIndex).array());
+            db.write(writeOptions, changes);
+        } catch (RocksDBException e) {
+            throw failed("writing the state at index " + appliedIndex + " failed", e);
+        } finally {
+            guard.exit();
+        }
+        this.appliedIndex = appliedIndex;
+    }
+
+    @Override
+    public void flush() {
+        guard.enter();
+        try (FlushOptions wait = new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true)) {
+            db.flush(wait, List.copyOf(handles.values()));
+        } catch (RocksDBException e) {
+            throw failed("flushing the state at index " + appliedIndex + " failed", e);
+        } finally {
+            guard.exit();
+        }
+    }
+
+    /**
+     * Compactions of all replicas come together, because their states are the same: unpaced, they take the processors
+     * from calls for seconds. Their low priority is not enough where the kernel gives each session its share.
+     */
+    private void paceCompactions(RocksDB database) {
+        long pendingBytes;
+        try {
+            pendingBytes = database.getAggregatedLongProperty("rocksdb.estimate-pending-compaction-bytes");
+        } catch (RocksDBException e) {
+            log.warn("cannot change the compaction rate of the state store: {}", e.getMessage());
+            return;
+        }
+        compactionPace.setBytesPerSecond(Math.max(COMPACTION_BYTES_PER_SECOND_MIN, pendingBytes / COMPACTION_SECONDS));
+    }
+
+    /** Of flushes and compactions now. */
+    long paceBytesPerSecond() {
+        guard.enter();
+        try {
+            return compactionPace.getBytesPerSecond();
+        } finally {
+            guard.exit();
+        }
+    }
+
+    @Override
+    public long appliedIndex() {
+        return appliedIndex;
+    }
+
+    /** Read from the files alone: without a log of its own, RocksDB leaves memory aside for such a read. */
+    @Override
+    public long durableAppliedIndex() {
+        guard.enter();
+        try {
+            return readDurableIndex();
+        } catch (RocksDBException e) {
+            throw failed("reading the durable index failed", e);
+        } finally {
+            guard.exit();
+        }
+    }
+
+    private long readDurableIndex() throws RocksDBException {
+        return indexOf(db.get(handle(Family.META), persistedOnly, APPLIED_KEY));
+    }
+
+    private static long indexOf(byte @Nullable [] value) {
+        return value == null ? 0 : ByteBuffer.wrap(value).getLong();
+    }
+
+    @Override
+    public long durableBytes() {
+        return liveFiles().values().stream().mapToLong(LiveFileMetaData::size).sum();
+    }
+
+    /** By name; files of all families lie in one folder. */
+    private SortedMap<String, LiveFileMetaData> liveFiles() {
+        guard.enter();
+        try {
+            SortedMap<String, LiveFileMetaData> live = new TreeMap<>();
+            for (LiveFileMetaData file : db.getLiveFilesMetaData()) {
+                live.put(file.fileName().replace("/", ""), file);
+            }
+            return live;
+        } finally {
+            guard.exit();
+        }
+    }
+
+    @Override
+    public Optional<CheckedFile> checkFileAfter(String name) {
+        for (Map.Entry<String, LiveFileMetaData> file : liveFiles().entrySet()) {
+            if (file.getKey().compareTo(name) > 0) {
+                return Optional.of(check(file.getKey(), file.getValue().size()));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private CheckedFile check(String name, long sizeBytes) {
+        guard.enter(); // A file that a restore is replacing would look damaged.
+        try (Options options = new Options();
+                SstFileReader reader = new SstFileReader(options)) {
+            reader.open(files.path().resolve(name).toString());
+            reader.verifyChecksum();
+            return new CheckedFile(name, sizeBytes, Optional.empty());
+        } catch (RocksDBException e) {
+            if (!liveFiles().containsKey(name)) {
+                return new CheckedFile(name, sizeBytes, Optional.empty()); // dropped meanwhile
+            }
+            if (damage.canBeRebuilt().getAsBoolean()) {
+                report(new StateStoreException("table file " + name + " is corrupt: " + e.getMessage(), e));
+            }
+            // A state that cannot be rebuilt goes on serving what is undamaged.
+            return new CheckedFile(name, sizeBytes, Optional.of(e.getMessage() + ". " + WAY_OUT));
+        } finally {
+            guard.exit();
+        }
+    }
+
+    /**
+     * A checkpoint: table files are linked, not copied. Opened once, so that what is handed out is known to be whole.
+     */
+    @Override
+    public long snapshot(Path target) throws IOException {
+        guard.enter();
+        try (Checkpoint checkpoint = Checkpoint.create(db)) {
+            checkpoint.createCheckpoint(target.toString());
+        } catch (RocksDBException e) {
+            throw ioFailure("cannot write a checkpoint to " + target, e);
+        } finally {
+            guard.exit();
+        }
+        requireSound(target);
+        return indexOf(metaOf(target, APPLIED_KEY));
+    }
+
+    /** What others take over must be what was written; they would find the same damage, and ask here again. */
+    private void requireSound(Path copy) throws IOException {
+        try (Stream<Path> listed = Files.list(copy)) {
+            for (Path file :
+                    listed.filter(f -> StateFolder.name(f).endsWith(".sst")).toList()) {
+                try (Options options = new Options();
+                        SstFileReader reader = new SstFileReader(options)) {
+                    reader.open(file.toString());
+                    reader.verifyChecksum();
+                } catch (RocksDBException e) {
+                    RuntimeException found = failed("table file " + StateFolder.name(file) + " is corrupt", e);
+                    throw new IOException(found.getMessage(), found);
+                }
+            }
+        }
+    }
+
+    private static byte @Nullable [] metaOf(Path copy, byte[] key) throws IOException {
+        List<ColumnFamilyHandle> opened = new ArrayList<>();
+        // Options of their own: a look at a copy must not take part in this store's memory budget or write its log.
+        try (DBOptions options = new DBOptions()
+                        .setInfoLogLevel(InfoLogLevel.FATAL_LEVEL)
+                        .setMaxOpenFiles(16);
+                ColumnFamilyOptions plain = new ColumnFamilyOptions();
+                RocksDB database = RocksDB.openReadOnly(
+                        options,
+                        copy.toString(),
+                        List.of(
+                                new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, plain),
+                                new ColumnFamilyDescriptor(
+                                        Family.META.label().getBytes(StandardCharsets.UTF_8), plain)),
+                        opened)) {
+            byte[] value = database.get(opened.get(1), key);
+            opened.forEach(RocksObject::close);
+            return value;
+        } catch (RocksDBException e) {
+            throw new IOException("cannot read the copy in " + copy, e);
+        } finally {
+            try (Stream<Path> listed = Files.list(copy)) {
+                for (Path file : listed.filter(f -> StateFolder.name(f).startsWith("LOG"))
+                        .toList()) {
+                    Files.delete(file);
+                }
+            }
+        }
+    }
+
+    /** A crash in between leaves an empty store, which is restored again: see {@link StateFolder}. */
+    @Override
+    public void restore(Path source) throws IOException {
+        requireKnownLayout(metaOf(source, Layout.key()));
+        guard.enterExclusively();
+        boolean restored = false;
+        try {
+            if (guard.isClosed()) {
+                throw new StoreClosedException();
+            }
+            closeDatabase();
+            files.replaceBy(source);
+            db = openDatabase(handles);
+            appliedIndex = readDurableIndex();
+            files.replaced();
+            restored = true;
+        } catch (RocksDBException e) {
+            throw ioFailure("cannot open the state restored from " + source, e);
+        } catch (IOException e) {
+            throw isFullDisk(e, files.path())
+                    ? new DiskFullException("cannot restore the state from " + source + ": " + e.getMessage(), e)
+                    : e;
+        } finally {
+            try {
+                if (!restored) {
+                    close();
+                }
+            } finally {
+                guard.exitExclusively();
+            }
+        }
+    }
+
+    /** Does not flush: what is not durable is replayed. RocksDB's objects ignore a second close. */
+    @Override
+    public void close() {
+        guard.markClosed();
+        guard.enterExclusively();
+        try {
+            closeDatabase();
+            closeOwned();
+        } finally {
+            guard.exitExclusively();
+        }
+    }
+
+    private void closeDatabase() {
+        handles.values().forEach(RocksObject::close);
+        db.close();
+    }
+
+    private void closeOwned() {
+        for (int i = owned.size() - 1; i >= 0; i--) {
+            owned.get(i).close();
+        }
+        flushListener.close();
+    }
+
+    /** A batch owns its native memory, but each change also reads a column family handle of the database. */
+    private final class RocksBatch implements Batch {
+
+        private final WriteBatch changes = new WriteBatch();
+
+        private WriteBatch changes() {
+            if (!changes.isOwningHandle()) {
+                throw new IllegalStateException("the batch is closed");
+            }
+            return changes;
+        }
+
+        @Override
+        public void put(Family family, byte[] key, byte[] value) {
+            guard.enter();
+            try {
+                changes().put(handle(family), key, value);
+            } catch (RocksDBException e) {
+                throw new StateStoreException("batch rejected a key", e);
+            } finally {
+                guard.exit();
+            }
+        }
+
+        @Override
+        public void delete(Family family, byte[] key) {
+            guard.enter();
+            try {
+                changes().delete(handle(family), key);
+            } catch (RocksDBException e) {
+                throw new StateStoreException("batch rejected a key", e);
+            } finally {
+                guard.exit();
+            }
+        }
+
+        @Override
+        public void deleteRange(Family family, byte[] from, byte[] to) {
+            guard.enter();
+            try {
+                if (Arrays.compareUnsigned(from, to) < 0) { // RocksDB calls an empty range an error.
+                    changes().deleteRange(handle(family), from, to);
+                }
+            } catch (RocksDBException e) {
+                throw new StateStoreException("batch rejected a range", e);
+            } finally {
+                guard.exit();
+            }
+        }
+
+        @Override
+        public void close() {
+            changes.close();
+        }
+    }
+}

@@ -1,0 +1,624 @@
+package io.argosy.broker.state.topic;
+
+import io.argosy.broker.state.command.ChangeTime;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConfigureBrokerGroup;
+import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.OldRetention;
+import io.argosy.broker.state.command.ResolveDeletion;
+import io.argosy.broker.state.command.SpreadTopic;
+import io.argosy.broker.state.command.Stage;
+import io.argosy.broker.state.command.TopicPermission;
+import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.command.Undo;
+import io.argosy.broker.state.command.WhenFull;
+import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.raft.Entry;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The topics of the group. Changed by entries on the applier thread, read by all. Ids count up from 1 and are never
+ * reused, so that what is left of a deleted topic cannot pass for a new one's.
+ *
+ * <p>A topic that is deleted for a day keeps its row and its queues. Only {@link #stored}, {@link #deleted} and {@link
+ * #retentions} know it; to all others it is as one that is gone.
+ *
+ * <p>In {@link Family#TOPICS} under the id (4, big endian): version 1 (1), queue count (4), retention in milliseconds
+ * (8), name (UTF-8, the rest); version 2 has {@link TopicSettings} before the name, and is written only where they say
+ * something. In {@link Family#META} under {@code topics}: next id (4), version of the table (8), queues
+ * of all topics (8).
+ */
+public final class TopicTable implements Topics, CommandApplier {
+
+    /** Memory and route bytes are bounded by this. */
+    public static final long GROUP_QUEUES_MAX = 4_000_000;
+
+    private static final byte[] COUNTERS_KEY = "topics".getBytes(StandardCharsets.US_ASCII);
+    private static final byte LAYOUT_VERSION = 1;
+    private static final byte LAYOUT_VERSION_SETTINGS = 2;
+    private static final byte[] FIRST_KEY = key(0);
+    private static final byte[] END_KEY = {-1, -1, -1, -1, -1};
+
+    private final ConcurrentHashMap<String, TopicView> byName = new ConcurrentHashMap<>();
+    private volatile @Nullable TopicView[] byId = new @Nullable TopicView[16];
+    private final GroupStage stage = new GroupStage();
+    /** Those of {@link #byId} that are deleted. */
+    private final NavigableSet<TopicView> deleted = new ConcurrentSkipListSet<>(
+            Comparator.comparingLong(TopicView::deletedUntilMillis).thenComparingInt(TopicView::topicId));
+
+    private volatile long version;
+    private volatile int loadedIdsEnd;
+    private final AtomicLong settingsChanges = new AtomicLong();
+
+    // Applier thread only.
+    private int nextId = 1;
+    private long queues;
+    private int deletedCount;
+    private long sequencedVersion;
+    private final List<Change> pending = new ArrayList<>();
+    /** Ids of topics whose rows are written again, or deleted, after this run. */
+    private final Set<Integer> unwritten = new LinkedHashSet<>();
+
+    private final List<Consumer<Change>> listeners = new CopyOnWriteArrayList<>();
+    private final List<IntConsumer> deleteListeners = new CopyOnWriteArrayList<>();
+    private final List<Consumer<TopicView>> growListeners = new CopyOnWriteArrayList<>();
+    private final List<SpreadListener> spreadListeners = new CopyOnWriteArrayList<>();
+    private final List<ReturnListener> returnListeners = new CopyOnWriteArrayList<>();
+
+    /** Loads what the store holds. */
+    public TopicTable(StateStore store) {
+        load(store);
+        stage.visible();
+    }
+
+    private void load(StateStore store) {
+        store.get(Family.META, COUNTERS_KEY).map(ByteBuffer::wrap).ifPresent(counters -> {
+            nextId = counters.getInt();
+            sequencedVersion = counters.getLong();
+            queues = counters.getLong();
+        });
+        stage.load(store);
+        version = sequencedVersion;
+        loadedIdsEnd = nextId;
+        store.scan(Family.TOPICS, FIRST_KEY, END_KEY, (key, value) -> {
+            put(decode(ByteBuffer.wrap(key).getInt(), value));
+            return true;
+        });
+    }
+
+    // ---- any thread ----
+
+    @Override
+    public Optional<TopicView> topic(String name) {
+        return Optional.ofNullable(byName.get(name));
+    }
+
+    @Override
+    public Optional<TopicView> topic(int topicId) {
+        TopicView topic = topicOrNull(topicId);
+        return topic == null || topic.isDeleted() ? Optional.empty() : Optional.of(topic);
+    }
+
+    @Override
+    public Optional<TopicView> stored(int topicId) {
+        return Optional.ofNullable(topicOrNull(topicId));
+    }
+
+    /** Deleted topics that can come back; first the one whose day ends first. */
+    public Stream<TopicView> deleted() {
+        return deleted.stream();
+    }
+
+    private @Nullable TopicView topicOrNull(int topicId) {
+        @Nullable TopicView[] ids = byId;
+        return topicId > 0 && topicId < ids.length ? ids[topicId] : null;
+    }
+
+    /** Whether the topic was created since the store was loaded, so that what was loaded has nothing of it. */
+    public boolean isNew(TopicView topic) {
+        return topic.topicId() >= loadedIdsEnd;
+    }
+
+    /** The shortest and the longest retention of all stored topics at that time; empty if there is none. */
+    public Optional<RetentionRange> retentions(long millis) {
+        Duration shortest = null;
+        Duration longest = null;
+        for (TopicView topic : byId) {
+            if (topic != null) {
+                Duration retention = topic.retentionAt(millis);
+                shortest = shortest == null || retention.compareTo(shortest) < 0 ? retention : shortest;
+                longest = longest == null || retention.compareTo(longest) > 0 ? retention : longest;
+            }
+        }
+        return shortest == null || longest == null
+                ? Optional.empty()
+                : Optional.of(new RetentionRange(shortest, longest));
+    }
+
+    /** Retentions of topics lie between these. */
+    public record RetentionRange(Duration shortest, Duration longest) {}
+
+    /** Topics that refuse new messages rather than lose unread ones; looks at all of them. */
+    public List<TopicView> refusing() {
+        return byName.values().stream()
+                .filter(topic -> topic.whenFull() == WhenFull.REFUSE)
+                .toList();
+    }
+
+    @Override
+    public List<TopicView> all() {
+        return byName.values().stream()
+                .sorted(Comparator.comparing(TopicView::name))
+                .toList();
+    }
+
+    /** Topics whose settings have a time, sorted by name; looks at all of them. */
+    public List<TopicView> changed() {
+        return byName.values().stream()
+                .filter(topic -> topic.changedMillis() != 0)
+                .sorted(Comparator.comparing(TopicView::name))
+                .toList();
+    }
+
+    /** Rises after {@link #changed} has got something new, while this replica runs. */
+    public long settingsChanges() {
+        return settingsChanges.get();
+    }
+
+    @Override
+    public long version() {
+        return version;
+    }
+
+    @Override
+    public Stage stage() {
+        return stage.now();
+    }
+
+    /** More about {@link #stage}. */
+    public GroupStage stages() {
+        return stage;
+    }
+
+    @Override
+    public void onChange(Consumer<Change> listener) {
+        listeners.add(listener);
+    }
+
+    /**
+     * Called with the id of each topic that is gone for good, in log order, on the applier thread while it
+     * sequences: for other parts of the replicated state. Register before the first entry is applied.
+     */
+    public void onDelete(IntConsumer listener) {
+        deleteListeners.add(listener);
+    }
+
+    /** As {@link #onDelete}, for each topic that gets more queues: with its new settings, before readers see them. */
+    public void onGrow(Consumer<TopicView> listener) {
+        growListeners.add(listener);
+    }
+
+    /** Hears of a topic that lies in other broker groups already. */
+    @FunctionalInterface
+    public interface SpreadListener {
+        void created(int topicId, int queueCount, List<SpreadTopic.Reader> readers, long entryTimeMillis);
+    }
+
+    /** As {@link #onDelete}, for each topic that is spread to this broker group. */
+    public void onSpread(SpreadListener listener) {
+        spreadListeners.add(listener);
+    }
+
+    /** Hears of a deleted topic that comes back. */
+    @FunctionalInterface
+    public interface ReturnListener {
+        void returned(int topicId, boolean renamed, long entryTimeMillis);
+    }
+
+    /** As {@link #onDelete}, for each topic that comes back; before readers see it. */
+    public void onReturn(ReturnListener listener) {
+        returnListeners.add(listener);
+    }
+
+    // ---- applier thread ----
+
+    /**
+     * Listeners hear of the topics that differ, under the newest version; in between they may be told once too often.
+     */
+    @Override
+    public void reload(StateStore store) {
+        List<TopicView> before = all();
+        nextId = 1;
+        queues = 0;
+        deletedCount = 0;
+        sequencedVersion = 0;
+        pending.clear();
+        unwritten.clear();
+        deleted.clear();
+        byName.clear();
+        byId = new @Nullable TopicView[16];
+        load(store);
+        settingsChanges.incrementAndGet();
+        for (TopicView topic : before) {
+            if (!byName.containsKey(topic.name())) {
+                listeners.forEach(listener -> listener.accept(new Change.Deleted(topic.name(), version)));
+            }
+        }
+        for (TopicView topic : all()) {
+            if (!before.contains(topic)) {
+                listeners.forEach(listener -> listener.accept(new Change.Created(topic, version)));
+            }
+        }
+        stage.visible();
+    }
+
+    @Override
+    public Set<Command.Kind> kinds() {
+        return Set.of(
+                Command.Kind.CREATE_TOPIC,
+                Command.Kind.DELETE_TOPIC,
+                Command.Kind.DELETED_TOPIC,
+                Command.Kind.CONFIGURE);
+    }
+
+    @Override
+    public Object sequence(Entry entry, ByteBuffer payload, long entryTimeMillis) {
+        Command.Kind kind = Command.kindOf(payload);
+        if (kind == Command.Kind.DELETED_TOPIC) {
+            return afterDeletion(ResolveDeletion.decode(payload), entryTimeMillis);
+        }
+        if (kind == Command.Kind.CREATE_TOPIC) {
+            return SpreadTopic.isIn(payload)
+                    ? spread(SpreadTopic.decode(payload), entryTimeMillis)
+                    : create(CreateTopic.decode(payload));
+        }
+        if (kind == Command.Kind.CONFIGURE && ConfigureBrokerGroup.isIn(payload)) {
+            return change(ConfigureBrokerGroup.decode(payload), entry.index());
+        }
+        return kind == Command.Kind.CONFIGURE
+                ? alter(ConfigureTopic.decode(payload), entryTimeMillis)
+                : delete(DeleteTopic.decode(payload));
+    }
+
+    /** A group that is gone has no topics: so no message that comes later is stored and acknowledged. */
+    private Stage change(ConfigureBrokerGroup command, long logIndex) {
+        if (stage.change(command, logIndex)) {
+            if (stage.now() == Stage.GONE) {
+                all().forEach(topic -> delete(new DeleteTopic(command.timestampMillis(), topic.name())));
+                List.copyOf(deleted).forEach(this::end);
+            }
+            sequencedVersion++;
+        }
+        return stage.now();
+    }
+
+    private TopicOutcome create(CreateTopic command) {
+        return create(new TopicView(
+                command.name(),
+                nextId,
+                command.queueCount(),
+                command.retention(),
+                command.whenFull(),
+                command.type(),
+                TopicPermission.READ_WRITE,
+                0,
+                command.changedMillis(),
+                OldRetention.NONE,
+                0));
+    }
+
+    private TopicOutcome spread(SpreadTopic command, long entryTimeMillis) {
+        TopicSettings settings = command.settings();
+        TopicView topic = new TopicView(
+                command.name(),
+                nextId,
+                settings.queueCount().orElseThrow(),
+                settings.retention().orElseThrow(),
+                settings.whenFull().orElseThrow(),
+                TopicType.NORMAL,
+                settings.permission().orElseThrow(),
+                0,
+                settings.changedMillis(),
+                OldRetention.NONE,
+                0);
+        TopicOutcome outcome = create(topic);
+        if (outcome instanceof TopicOutcome.Created) {
+            spreadListeners.forEach(listener ->
+                    listener.created(topic.topicId(), topic.queueCount(), command.readers(), entryTimeMillis));
+        }
+        return outcome;
+    }
+
+    private TopicOutcome create(TopicView topic) {
+        TopicView existing = byName.get(topic.name());
+        if (existing != null) {
+            return new TopicOutcome.Exists(existing);
+        }
+        if (stage.now() == Stage.GONE || !makeRoom(topic.queueCount())) {
+            return new TopicOutcome.TooManyQueues();
+        }
+        nextId = Math.incrementExact(nextId);
+        queues += topic.queueCount();
+        show(topic);
+        if (topic.changedMillis() != 0) {
+            settingsChanges.incrementAndGet();
+        }
+        return new TopicOutcome.Created(topic);
+    }
+
+    private void show(TopicView topic) {
+        put(topic);
+        unwritten.add(topic.topicId());
+        pending.add(new Change.Created(topic, ++sequencedVersion));
+    }
+
+    /** Ends the oldest deleted topics until so many more queues fit; ends none if that would not be enough. */
+    private boolean makeRoom(int more) {
+        long excess = queues + more - GROUP_QUEUES_MAX;
+        if (excess > 0
+                && excess > deleted.stream().mapToLong(TopicView::queueCount).sum()) {
+            return false;
+        }
+        while (queues + more > GROUP_QUEUES_MAX) {
+            end(deleted.first());
+        }
+        return true;
+    }
+
+    private TopicOutcome alter(ConfigureTopic command, long entryTimeMillis) {
+        TopicView before = byName.get(command.name());
+        if (before == null) {
+            return new TopicOutcome.Missing(command.name());
+        }
+        TopicSettings settings = command.settings();
+        if (command.copy() && !settings.isNewerThan(before.shared())) {
+            return new TopicOutcome.Altered(before);
+        }
+        long changedMillis = before.changedMillis();
+        if (command.copy()) {
+            changedMillis = settings.changedMillis();
+        } else if (settings.hasShared()) {
+            changedMillis = ChangeTime.after(changedMillis, settings.changedMillis(), entryTimeMillis);
+        }
+        int more = Math.max(0, settings.queueCount().orElse(0) - before.queueCount());
+        if (!makeRoom(more)) {
+            return new TopicOutcome.TooManyQueues();
+        }
+        TopicType type = settings.type().orElse(before.type());
+        int groupQueues = more > 0 && before.groupQueues() == 0 ? before.queueCount() : before.groupQueues();
+        TopicView after = new TopicView(
+                before.name(),
+                before.topicId(),
+                before.queueCount() + more,
+                settings.retention().orElse(before.retention()),
+                settings.whenFull().orElse(before.whenFull()),
+                type,
+                settings.permission().orElse(before.permission()),
+                before.isFifo() && type == TopicType.FIFO ? groupQueues : 0,
+                changedMillis,
+                before.oldRetentionAfter(settings, entryTimeMillis),
+                0);
+        if (more > 0) {
+            queues += more;
+            // Before readers see that there are more.
+            growListeners.forEach(listener -> listener.accept(after));
+        }
+        put(after);
+        settingsChanges.incrementAndGet();
+        unwritten.add(after.topicId());
+        if (isNews(before, after)) {
+            pending.add(new Change.Altered(after, ++sequencedVersion));
+        }
+        return new TopicOutcome.Altered(after);
+    }
+
+    private static boolean isNews(TopicView before, TopicView after) {
+        return before.queueCount() != after.queueCount()
+                || before.type() != after.type()
+                || before.permission() != after.permission();
+    }
+
+    private TopicOutcome delete(DeleteTopic command) {
+        TopicView topic = byName.remove(command.name());
+        if (topic == null) {
+            return new TopicOutcome.Missing(command.name());
+        }
+        pending.add(new Change.Deleted(topic.name(), ++sequencedVersion));
+        if (command.untilMillis() == 0) {
+            end(topic);
+        } else {
+            put(topic.deletedUntil(command.untilMillis()));
+            unwritten.add(topic.topicId());
+            if (deletedCount > Undo.DELETED_MAX) {
+                end(deleted.first());
+            }
+        }
+        return new TopicOutcome.Deleted(topic);
+    }
+
+    /** For good. */
+    private void end(TopicView topic) {
+        unlist(topic);
+        byId[topic.topicId()] = null;
+        queues -= topic.queueCount();
+        unwritten.add(topic.topicId());
+        deleteListeners.forEach(listener -> listener.accept(topic.topicId()));
+    }
+
+    private void unlist(TopicView topic) {
+        if (deleted.remove(topic)) {
+            deletedCount--;
+        }
+    }
+
+    private Undo.Result afterDeletion(ResolveDeletion command, long entryTimeMillis) {
+        TopicView topic = topicOrNull(command.id());
+        if (topic == null || !topic.isDeleted()) {
+            return topic != null && topic.name().equals(command.name()) ? Undo.Result.DONE : Undo.Result.MISSING;
+        }
+        if (command.step() != Undo.Step.GONE) {
+            return bringBack(topic, command, entryTimeMillis);
+        }
+        if (topic.deletedUntilMillis() != command.untilMillis()) {
+            return Undo.Result.MISSING;
+        }
+        end(topic);
+        return Undo.Result.DONE;
+    }
+
+    private Undo.Result bringBack(TopicView topic, ResolveDeletion command, long entryTimeMillis) {
+        TopicView other = byName.get(command.name());
+        if (other != null && command.step() == Undo.Step.BACK) {
+            return Undo.Result.NAME_TAKEN;
+        }
+        unlist(topic);
+        long changedMillis = topic.changedMillis();
+        if (command.step() == Undo.Step.REPLACE) {
+            changedMillis =
+                    ChangeTime.ofReplacement(changedMillis, other == null ? 0 : other.changedMillis(), command.stamp());
+            delete(new DeleteTopic(command.timestampMillis(), command.name(), command.untilMillis()));
+        }
+        boolean renamed = !topic.name().equals(command.name());
+        returnListeners.forEach(listener -> listener.returned(topic.topicId(), renamed, entryTimeMillis));
+        show(topic.backAs(command.name(), changedMillis));
+        settingsChanges.incrementAndGet();
+        return Undo.Result.DONE;
+    }
+
+    @Override
+    public void index(StateStore.Batch batch) {
+        writeCounters(batch);
+        stage.index(batch);
+        for (int topicId : unwritten) {
+            TopicView topic = topicOrNull(topicId);
+            if (topic == null) {
+                batch.delete(Family.TOPICS, key(topicId));
+            } else {
+                batch.put(Family.TOPICS, key(topicId), encode(topic));
+            }
+        }
+        unwritten.clear();
+    }
+
+    private void writeCounters(StateStore.Batch batch) {
+        if (version == sequencedVersion && unwritten.isEmpty()) {
+            return;
+        }
+        batch.put(
+                Family.META,
+                COUNTERS_KEY,
+                ByteBuffer.allocate(20)
+                        .putInt(nextId)
+                        .putLong(sequencedVersion)
+                        .putLong(queues)
+                        .array());
+    }
+
+    @Override
+    public void visible() {
+        if (version == sequencedVersion) {
+            return;
+        }
+        version = sequencedVersion;
+        for (Change change : pending) {
+            listeners.forEach(listener -> listener.accept(change));
+        }
+        pending.clear();
+        stage.visible();
+    }
+
+    private void put(TopicView topic) {
+        @Nullable TopicView[] ids = byId;
+        if (topic.topicId() >= ids.length) {
+            ids = Arrays.copyOf(ids, Math.max(topic.topicId() + 1, ids.length * 2));
+        }
+        ids[topic.topicId()] = topic;
+        byId = ids;
+        if (topic.isDeleted()) {
+            deleted.add(topic);
+            deletedCount++;
+        } else {
+            byName.put(topic.name(), topic);
+        }
+    }
+
+    private static byte[] key(int topicId) {
+        return ByteBuffer.allocate(4).putInt(topicId).array();
+    }
+
+    private static byte[] encode(TopicView topic) {
+        byte[] name = topic.name().getBytes(StandardCharsets.UTF_8);
+        TopicSettings said = settings(topic);
+        boolean plain = said.whenFull().isEmpty() && said.isOfLevel2();
+        byte[] settings = plain ? new byte[0] : said.encode();
+        return ByteBuffer.allocate(13 + settings.length + name.length)
+                .put(plain ? LAYOUT_VERSION : LAYOUT_VERSION_SETTINGS)
+                .putInt(topic.queueCount())
+                .putLong(topic.retention().toMillis())
+                .put(settings)
+                .put(name)
+                .array();
+    }
+
+    /** What is not as it is with most. */
+    private static TopicSettings settings(TopicView topic) {
+        return new TopicSettings(
+                Optional.of(topic.whenFull()).filter(value -> value != WhenFull.DELETE_OLDEST),
+                Optional.empty(),
+                Optional.of(topic.type()).filter(value -> value != TopicType.NORMAL),
+                Optional.of(topic.permission()).filter(value -> value != TopicPermission.READ_WRITE),
+                OptionalInt.empty(),
+                topic.groupQueues() == 0 ? OptionalInt.empty() : OptionalInt.of(topic.groupQueues()),
+                topic.changedMillis(),
+                topic.deletedUntilMillis(),
+                topic.oldRetention());
+    }
+
+    private static TopicView decode(int topicId, byte[] value) {
+        if (value.length < 13 || (value[0] != LAYOUT_VERSION && value[0] != LAYOUT_VERSION_SETTINGS)) {
+            throw new IllegalStateException("topic " + topicId + " is stored in an unknown layout");
+        }
+        ByteBuffer source = ByteBuffer.wrap(value, 1, value.length - 1);
+        int queueCount = source.getInt();
+        Duration retention = Duration.ofMillis(source.getLong());
+        Optional<TopicSettings> settings =
+                value[0] == LAYOUT_VERSION_SETTINGS ? Optional.of(TopicSettings.decode(source)) : Optional.empty();
+        String name = StandardCharsets.UTF_8.decode(source).toString();
+        return new TopicView(
+                name,
+                topicId,
+                queueCount,
+                retention,
+                settings.flatMap(TopicSettings::whenFull).orElse(WhenFull.DELETE_OLDEST),
+                settings.flatMap(TopicSettings::type).orElse(TopicType.NORMAL),
+                settings.flatMap(TopicSettings::permission).orElse(TopicPermission.READ_WRITE),
+                settings.map(said -> said.groupQueues().orElse(0)).orElse(0),
+                settings.map(TopicSettings::changedMillis).orElse(0L),
+                settings.map(TopicSettings::oldRetention).orElse(OldRetention.NONE),
+                settings.map(TopicSettings::deletedUntilMillis).orElse(0L));
+    }
+}

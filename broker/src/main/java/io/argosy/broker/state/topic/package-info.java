@@ -1,0 +1,7 @@
+/**
+ * Topics and their queues.
+ */
+@NullMarked
+package io.argosy.broker.state.topic;
+
+import org.jspecify.annotations.NullMarked;

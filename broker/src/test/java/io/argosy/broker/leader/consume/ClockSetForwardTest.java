@@ -1,0 +1,60 @@
+package io.argosy.broker.leader.consume;
+
+import static io.argosy.broker.leader.consume.ConsumingFixture.push;
+import static io.argosy.broker.leader.consume.ConsumingFixture.receive;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** What a consumer leaves comes to the others as soon as ever, though the clock was set while it had it. */
+class ClockSetForwardTest {
+
+    private final ConsumingFixture f = new ConsumingFixture();
+
+    @Test
+    void theMessagesOfAConsumerThatEndedComeAgainAtOnce() {
+        f.publish(0, 2);
+        f.call("c1", push("g"));
+        f.loop.setClockForward(Duration.ofHours(1));
+
+        f.clientGone("c1");
+        f.pass(5_000);
+
+        assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-0", "M0-1");
+    }
+
+    /**
+     * Time that passes for a test is no jump. The call that waits gets the message by the alarm, which was set again.
+     */
+    @Test
+    void aLeaseEndsAsMuchSoonerAsTimeHasPassed() {
+        f.publish(0, 1);
+        f.call("c1", receive("g").setInvisibleDuration(seconds(3_600)));
+        ConsumingFixture.Sink waiting = f.call("c2", receive("g").setLongPollingTimeout(seconds(20)));
+        Duration almost = Duration.ofSeconds(3_599);
+
+        var unused = f.consuming.pass(almost, () -> f.loop.setClockForward(almost));
+        f.pass(900);
+        assertThat(waiting.answered()).isFalse();
+        f.pass(200);
+
+        assertThat(waiting.ids()).containsExactly("M0-0");
+    }
+
+    private static com.google.protobuf.Duration seconds(long count) {
+        return com.google.protobuf.Duration.newBuilder().setSeconds(count).build();
+    }
+
+    @Test
+    void anAnswerThatWasLostWithItsConnectionComesAgainInTime() {
+        f.publish(0, 2);
+        f.call("c1", push("g"));
+        f.loop.setClockForward(Duration.ofHours(1));
+
+        f.connectionBreaks("c1");
+        f.pass(31_000);
+
+        assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-0", "M0-1");
+    }
+}

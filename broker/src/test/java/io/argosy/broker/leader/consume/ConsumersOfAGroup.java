@@ -1,0 +1,273 @@
+package io.argosy.broker.leader.consume;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Duration;
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.broker.leader.core.Access;
+import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.TopicUse;
+import io.argosy.broker.leader.core.WorkingMemory;
+import io.argosy.broker.leader.leases.ConsumeConfig;
+import io.argosy.broker.leader.leases.ManualLoop;
+import io.argosy.broker.leader.leases.NothingTaken;
+import io.argosy.broker.leader.leases.QueueMessages;
+import io.argosy.broker.leader.session.ClientLiveness;
+import io.argosy.broker.state.command.ConfigureGroup;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.GroupSettings;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.proto.v2.AckMessageEntry;
+import io.argosy.proto.v2.AckMessageRequest;
+import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.wire.batch.BytesHash;
+import io.argosy.wire.protocol.FailureText;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+
+/** Consumers of one group above the real state machine, under virtual time. */
+abstract class ConsumersOfAGroup implements Leadership, ClientLiveness {
+
+    static final String LETTERS = "%DLQ%g";
+
+    final ManualLoop loop = new ManualLoop();
+    final List<Consumer<String>> whenGone = new ArrayList<>();
+    final List<Consumer<String>> whenDisconnected = new ArrayList<>();
+    final List<Runnable> onLeadership = new ArrayList<>();
+    InMemoryStateStore store = new InMemoryStateStore();
+    LeaderUnderTest leader = new LeaderUnderTest(store);
+    long term = 1;
+    boolean leads = true;
+    boolean ends = true;
+    boolean filtersKept = true;
+    /** What living clients want; empty while the leader does not know it. */
+    Optional<Set<Filter>> filters = Optional.empty();
+
+    boolean failuresKept = true;
+    boolean groupsWait = true;
+
+    final WorkingMemory memory = new WorkingMemory(64 << 20);
+
+    Consuming consuming = consuming();
+
+    @AfterEach
+    void whatALeaderKeepsIsGoneWithItsTerm() {
+        leads = false;
+        onLeadership.forEach(Runnable::run);
+        loop.settle();
+        NothingTaken.expect(memory);
+    }
+
+    Consuming consuming() {
+        Consuming made = new Consuming(
+                new Consuming.Parts(
+                        leader.raft,
+                        leader.proposals,
+                        this,
+                        leader.topics,
+                        new TopicUse(leader.topics, Access.OPEN),
+                        leader.progress,
+                        this,
+                        new DeliveryEncoder("127.0.0.1"),
+                        loop,
+                        new ByteBudget(64 << 20, Integer.MAX_VALUE),
+                        memory,
+                        new Consuming.Attempts(
+                                () -> ends,
+                                () -> failuresKept,
+                                () -> groupsWait,
+                                () -> true,
+                                java.time.Duration.ofDays(3)),
+                        () -> filtersKept,
+                        () -> true,
+                        loop),
+                ConsumeConfig.DEFAULT,
+                QueueMessages.of(leader.queues, new QueueReader(leader.raft.log(), leader.topics)),
+                loop);
+        leader.queues.onAdvance(made::advanced);
+        loop.settle();
+        return made;
+    }
+
+    /** The leader dies, and another process goes on with what the log says. */
+    void failOver() {
+        leads = false;
+        onLeadership.forEach(Runnable::run);
+        loop.settle();
+        onLeadership.clear();
+        whenGone.clear();
+        whenDisconnected.clear();
+        store = store.crash();
+        leader = new LeaderUnderTest(store, leader.raft.entries());
+        leads = true;
+        term++;
+        consuming = consuming();
+    }
+
+    void publish(int count) {
+        publish(1, count);
+    }
+
+    void publish(int queueId, int count) {
+        if (leader.topics.topic("orders").isEmpty()) {
+            leader.commit(new CreateTopic(1, "orders", 2, java.time.Duration.ofDays(3)));
+        }
+        for (int i = 0; i < count; i++) {
+            ByteString message = Message.newBuilder()
+                    .setTopic(Resource.newBuilder().setName("orders"))
+                    .putUserProperties("number", Integer.toString(i))
+                    .setSystemProperties(
+                            SystemProperties.newBuilder().setMessageId("M" + i).setTag("paid"))
+                    .setBody(ByteString.copyFromUtf8("body " + i))
+                    .build()
+                    .toByteString();
+            leader.commit(new PublishBatch.Builder(1, queueId, loop.millis(), ClientHash.NONE, 1, message.size())
+                    .add(message.asReadOnlyByteBuffer(), 0, message.size(), BytesHash.ofTag("paid"))
+                    .build());
+        }
+        loop.settle();
+    }
+
+    void attempts(int attempts, int... delaysSeconds) {
+        List<java.time.Duration> delays = new ArrayList<>();
+        for (int seconds : delaysSeconds) {
+            delays.add(java.time.Duration.ofSeconds(seconds));
+        }
+        leader.commit(new ConfigureGroup(
+                1,
+                "g",
+                new GroupSettings(
+                        Optional.of(attempts), Optional.of(List.copyOf(delays)), Optional.empty(), Optional.empty())));
+    }
+
+    void ackTimeout(int seconds) {
+        leader.commit(new ConfigureGroup(
+                1, "g", GroupSettings.NONE.ackTimeout(Optional.of(java.time.Duration.ofSeconds(seconds)))));
+    }
+
+    CallContext client(String agent) {
+        return client("c", agent);
+    }
+
+    CallContext client(String id, String agent) {
+        return new CallContext(id, "JAVA", "5.2.0", "", agent, loop.nanoTime() + 30_000_000_000L);
+    }
+
+    Sink receive(boolean push) {
+        Sink sink = new Sink();
+        var request = (push ? ConsumingFixture.push("g") : ConsumingFixture.receive("g"));
+        request.getMessageQueueBuilder().getTopicBuilder().setName("orders");
+        consuming.receiveMessage().handle(client("grpc-java"), request.build().toByteString(), sink);
+        loop.settle();
+        return sink;
+    }
+
+    Code refuse(Message message, int seconds, String agent) {
+        return change(message, seconds, agent).changeResponse().getStatus().getCode();
+    }
+
+    Sink change(Message message, int seconds, String agent) {
+        return change(message, seconds, agent, "");
+    }
+
+    Sink change(Message message, int seconds, String agent, String failure) {
+        Sink sink = new Sink();
+        ChangeInvisibleDurationRequest.Builder request = ChangeInvisibleDurationRequest.newBuilder()
+                .setGroup(Resource.newBuilder().setName("g"))
+                .setTopic(Resource.newBuilder().setName("orders"))
+                .setReceiptHandle(message.getSystemProperties().getReceiptHandle())
+                .setInvisibleDuration(Duration.newBuilder().setSeconds(seconds));
+        FailureText.into(request, failure);
+        consuming
+                .changeInvisibleDuration()
+                .handle(client(agent), request.build().toByteString(), sink);
+        loop.settle();
+        return sink;
+    }
+
+    Code acknowledge(Message message) {
+        Sink sink = new Sink();
+        AckMessageRequest request = AckMessageRequest.newBuilder()
+                .setGroup(Resource.newBuilder().setName("g"))
+                .setTopic(Resource.newBuilder().setName("orders"))
+                .addEntries(AckMessageEntry.newBuilder()
+                        .setMessageId(message.getSystemProperties().getMessageId())
+                        .setReceiptHandle(message.getSystemProperties().getReceiptHandle()))
+                .build();
+        consuming.ackMessage().handle(client("grpc-java"), request.toByteString(), sink);
+        loop.settle();
+        return sink.ackResponse().getStatus().getCode();
+    }
+
+    void pass(int seconds) {
+        loop.pass(java.time.Duration.ofSeconds(seconds));
+    }
+
+    List<Message> letters() {
+        List<Message> letters = new ArrayList<>();
+        leader.topics.topic(LETTERS).ifPresent(topic -> {
+            for (StoredMessage stored : leader.messages(topic.topicId(), 0)) {
+                try {
+                    letters.add(Message.parseFrom(stored.bytes()));
+                } catch (com.google.protobuf.InvalidProtocolBufferException e) {
+                    throw new AssertionError(e);
+                }
+            }
+        });
+        return letters;
+    }
+
+    long lag() {
+        return leader.progress.group("g").orElseThrow().queues().stream()
+                .mapToLong(queue -> queue.lag())
+                .sum();
+    }
+
+    // ---- leadership and liveness ----
+
+    @Override
+    public View view() {
+        return new View(term, Optional.empty(), leads);
+    }
+
+    @Override
+    public void onChange(Runnable listener) {
+        onLeadership.add(listener);
+    }
+
+    @Override
+    public boolean alive(String clientId) {
+        return true;
+    }
+
+    @Override
+    public Optional<Set<Filter>> filters(String group, String topic) {
+        return filters;
+    }
+
+    @Override
+    public void onDisconnected(Consumer<String> listener) {
+        whenDisconnected.add(listener);
+    }
+
+    @Override
+    public void onGone(Consumer<String> listener) {
+        whenGone.add(listener);
+    }
+}

@@ -1,0 +1,630 @@
+package io.argosy.broker.leader.consume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Duration;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.leader.core.Access;
+import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.leader.core.Proposals;
+import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.leader.core.TopicUse;
+import io.argosy.broker.leader.core.WorkingMemory;
+import io.argosy.broker.leader.leases.ConsumeConfig;
+import io.argosy.broker.leader.leases.ManualLoop;
+import io.argosy.broker.leader.leases.NothingTaken;
+import io.argosy.broker.leader.leases.QueueMessages;
+import io.argosy.broker.leader.leases.Subscription;
+import io.argosy.broker.leader.session.ClientLiveness;
+import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.group.AppliedProgress;
+import io.argosy.broker.state.group.MapStore;
+import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.broker.state.group.QueueRef;
+import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.broker.state.message.MessageScan;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.topic.Topics;
+import io.argosy.proto.v1.RenewLeasesRequest;
+import io.argosy.proto.v1.RenewLeasesResponse;
+import io.argosy.proto.v2.AckMessageEntry;
+import io.argosy.proto.v2.AckMessageRequest;
+import io.argosy.proto.v2.AckMessageResponse;
+import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
+import io.argosy.proto.v2.ChangeInvisibleDurationResponse;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.FilterExpression;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageQueue;
+import io.argosy.proto.v2.PullMessageRequest;
+import io.argosy.proto.v2.PullMessageResponse;
+import io.argosy.proto.v2.ReceiveMessageRequest;
+import io.argosy.proto.v2.ReceiveMessageResponse;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.Status;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.wire.protocol.ClientMethod;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/** Consuming on a log of one replica, under virtual time, with a topic "topic" of three queues. */
+final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
+
+    static final int TOPIC_ID = 7;
+
+    int queueCount = 3;
+    /** The message at offset N of each queue was stored N milliseconds after this time. */
+    long firstStoredMillis = 1000;
+
+    private int currentTopicId = TOPIC_ID;
+    /** The group is above the level of the first release. */
+    boolean attemptsEnd;
+
+    /** Whether the feature level has acknowledgement timeouts and renewable leases. */
+    boolean ackTimeouts = true;
+
+    /** Happens once, as soon as the leader has seen where a queue ends. */
+    Runnable whenLooked = () -> {};
+
+    /** How often somebody asked for the offsets of a queue. */
+    long looks;
+
+    final ManualLoop loop = new ManualLoop();
+    final MapStore store = new MapStore();
+    final LogOfOne raft;
+    AppliedProgress applied;
+    Consuming consuming;
+    Optional<RuntimeException> readFailure = Optional.empty();
+    final ByteBudget answerBytes = new ByteBudget(64 << 20, Integer.MAX_VALUE);
+    final WorkingMemory memory;
+    private final ConsumeConfig config;
+    private final Map<Integer, List<StoredMessage>> queues = new HashMap<>();
+    private final Map<Integer, Long> floors = new HashMap<>();
+    private final Set<String> gone = new HashSet<>();
+    private final List<Consumer<String>> goneListeners = new ArrayList<>();
+    private final List<Consumer<String>> disconnectedListeners = new ArrayList<>();
+    private final List<Consumer<Change>> topicListeners = new ArrayList<>();
+    private boolean topicExists = true;
+    /** What other living clients of any group want. */
+    Optional<Set<Filter>> audience = Optional.of(Set.of());
+    /** What consumers may do. */
+    boolean rightsAreGone;
+
+    private final Access access = (caller, action, resource, name) -> !rightsAreGone;
+
+    /** How many messages were read. */
+    long reads;
+    /** Happens between the look into the index and the read. */
+    Runnable beforeRead = () -> {};
+
+    ConsumingFixture() {
+        this(ConsumeConfig.DEFAULT);
+    }
+
+    ConsumingFixture(ConsumeConfig config) {
+        this(config, new WorkingMemory(64 << 20));
+    }
+
+    ConsumingFixture(ConsumeConfig config, WorkingMemory memory) {
+        this.config = config;
+        this.memory = memory;
+        applied = new AppliedProgress(store, topicId -> topicExists, topicId -> true, this, () -> ackTimeouts);
+        raft = new LogOfOne(store, applied);
+        consuming = create();
+        loop.settle();
+    }
+
+    private Consuming create() {
+        return new Consuming(
+                new Consuming.Parts(
+                        raft,
+                        new Proposals(raft, new NoResults()),
+                        raft,
+                        this,
+                        new TopicUse(this, access),
+                        applied,
+                        this,
+                        new DeliveryEncoder("127.0.0.1"),
+                        loop,
+                        answerBytes,
+                        memory,
+                        new Consuming.Attempts(
+                                () -> attemptsEnd,
+                                () -> true,
+                                () -> attemptsEnd,
+                                () -> ackTimeouts,
+                                java.time.Duration.ofDays(3)),
+                        () -> false,
+                        () -> true,
+                        loop),
+                config,
+                this,
+                loop);
+    }
+
+    /** Another process takes over with what is in the store. */
+    void restart() {
+        raft.lead(raft.view().term(), false);
+        loop.settle();
+        applied = new AppliedProgress(store, topicId -> topicExists, topicId -> true, this, () -> ackTimeouts);
+        raft.applier(applied);
+        raft.lead(raft.view().term() + 1, true);
+        consuming = create();
+        loop.settle();
+    }
+
+    /** This replica loses leadership and gets it back. */
+    void changeLeader() {
+        raft.lead(raft.view().term(), false);
+        loop.settle();
+        raft.lead(raft.view().term() + 1, true);
+        loop.settle();
+    }
+
+    /** What a leader keeps for its consumers is gone with its term. */
+    void endTermAndExpectThatNothingIsTaken() {
+        raft.lead(raft.view().term(), false);
+        loop.settle();
+        NothingTaken.expect(memory);
+    }
+
+    void publish(int queueId, int count) {
+        publish(queueId, count, "");
+    }
+
+    void publish(int queueId, int count, String tag) {
+        publish(queueId, count, tag, ByteString.copyFromUtf8("a body"));
+    }
+
+    void publish(int queueId, int count, ByteString body) {
+        publish(queueId, count, "", body);
+    }
+
+    /** The offset is the property "number". */
+    private void publish(int queueId, int count, String tag, ByteString body) {
+        List<StoredMessage> queue = queues.computeIfAbsent(queueId, id -> new ArrayList<>());
+        for (int i = 0; i < count; i++) {
+            long offset = queue.size();
+            Message message = Message.newBuilder()
+                    .setTopic(Resource.newBuilder().setName("topic"))
+                    .putUserProperties("number", String.valueOf(offset))
+                    .setSystemProperties(SystemProperties.newBuilder()
+                            .setMessageId("M" + queueId + "-" + offset)
+                            .setTag(tag))
+                    .setBody(body)
+                    .build();
+            queue.add(new StoredMessage(offset, ByteBuffer.wrap(message.toByteArray()), 1000 + offset, 1, 0));
+        }
+        consuming.advanced(currentTopicId, queueId, queue.size());
+        loop.settle();
+    }
+
+    void trim(int queueId, long floor) {
+        floors.put(queueId, floor);
+    }
+
+    void clientGone(String client) {
+        gone.add(client);
+        goneListeners.forEach(listener -> listener.accept(client));
+        loop.settle();
+    }
+
+    void connectionBreaks(String client) {
+        disconnectedListeners.forEach(listener -> listener.accept(client));
+        loop.settle();
+    }
+
+    void clientFallsSilent(String client) {
+        gone.add(client);
+    }
+
+    void createTopic() {
+        topicExists = true;
+        topicListeners.forEach(
+                listener -> listener.accept(new Change.Created(topic("topic").orElseThrow(), 2)));
+        loop.settle();
+    }
+
+    void alterTopic() {
+        topicListeners.forEach(
+                listener -> listener.accept(new Change.Altered(topic("topic").orElseThrow(), 2)));
+        loop.settle();
+    }
+
+    void deleteTopic() {
+        topicExists = false;
+        topicListeners.forEach(listener -> listener.accept(new Change.Deleted("topic", 2)));
+        loop.settle();
+    }
+
+    /** Replaces the topic with an empty one of the same name. */
+    void recreateTopic() {
+        deleteTopic();
+        currentTopicId++;
+        queues.clear();
+        floors.clear();
+        createTopic();
+    }
+
+    void pass(long millis) {
+        loop.pass(java.time.Duration.ofMillis(millis));
+    }
+
+    /** As applied, of group "g". */
+    QueueProgress progress(int queueId) {
+        return applied.copyOf(new QueueRef("g", TOPIC_ID, queueId)).orElseThrow();
+    }
+
+    /** As the leader sees it. */
+    Subscription live(String group) {
+        return consuming.term().rooms().stream()
+                .filter(room -> room.key.group().equals(group))
+                .findFirst()
+                .orElseThrow()
+                .subscription;
+    }
+
+    // ---- requests ----
+
+    CallContext client(String id) {
+        return new CallContext(id, "JAVA", "5.2.0", "", "grpc-java", loop.nanoTime() + 30_000_000_000L);
+    }
+
+    static ReceiveMessageRequest.Builder receive(String group) {
+        return ReceiveMessageRequest.newBuilder()
+                .setGroup(Resource.newBuilder().setName(group))
+                .setMessageQueue(
+                        MessageQueue.newBuilder().setTopic(Resource.newBuilder().setName("topic")))
+                .setBatchSize(32)
+                .setInvisibleDuration(Duration.newBuilder().setSeconds(10))
+                .setLongPollingTimeout(Duration.newBuilder().setSeconds(5));
+    }
+
+    static ReceiveMessageRequest.Builder push(String group) {
+        return receive(group).clearInvisibleDuration().setAutoRenew(true);
+    }
+
+    Sink call(String client, ReceiveMessageRequest.Builder request) {
+        return call(client(client), request);
+    }
+
+    Sink call(CallContext context, ReceiveMessageRequest.Builder request) {
+        Sink sink = new Sink();
+        consuming.receiveMessage().handle(context, request.build().toByteString(), sink);
+        loop.settle();
+        return sink;
+    }
+
+    Sink ack(String group, String... handles) {
+        Sink sink = new Sink(ClientMethod.ACK_MESSAGE, ByteString.EMPTY);
+        AckMessageRequest.Builder request = AckMessageRequest.newBuilder()
+                .setGroup(Resource.newBuilder().setName(group))
+                .setTopic(Resource.newBuilder().setName("topic"));
+        Arrays.stream(handles)
+                .forEach(handle -> request.addEntries(
+                        AckMessageEntry.newBuilder().setMessageId("m").setReceiptHandle(handle)));
+        consuming.ackMessage().handle(client("c"), request.build().toByteString(), sink);
+        return sink;
+    }
+
+    Code acked(String group, String handle) {
+        Sink sink = ack(group, handle);
+        loop.settle();
+        return sink.ackResponse().getStatus().getCode();
+    }
+
+    /** Renews leases of group "g" as the client. */
+    RenewLeasesResponse renew(String client, String... handles) {
+        Sink sink = new Sink(ClientMethod.named("RenewLeases").orElseThrow(), ByteString.EMPTY);
+        RenewLeasesRequest request = RenewLeasesRequest.newBuilder()
+                .setGroup(Resource.newBuilder().setName("g"))
+                .setTopic(Resource.newBuilder().setName("topic"))
+                .addAllReceiptHandles(List.of(handles))
+                .build();
+        consuming.renewLeases().handle(client(client), request.toByteString(), sink);
+        loop.settle();
+        return Sink.parse(RenewLeasesResponse.parser(), sink.responses.get(0));
+    }
+
+    Sink change(String group, String handle, int seconds) {
+        ChangeInvisibleDurationRequest request = ChangeInvisibleDurationRequest.newBuilder()
+                .setGroup(Resource.newBuilder().setName(group))
+                .setTopic(Resource.newBuilder().setName("topic"))
+                .setReceiptHandle(handle)
+                .setInvisibleDuration(Duration.newBuilder().setSeconds(seconds))
+                .build();
+        Sink sink = new Sink(ClientMethod.CHANGE_INVISIBLE_DURATION, request.toByteString());
+        consuming.changeInvisibleDuration().handle(client("c"), request.toByteString(), sink);
+        loop.settle();
+        return sink;
+    }
+
+    Sink pull(long offset, int queueId) {
+        return pull(offset, queueId, "*");
+    }
+
+    Sink pull(long offset, int queueId, String tags) {
+        Sink sink = new Sink(ClientMethod.PULL_MESSAGE, ByteString.EMPTY);
+        PullMessageRequest request = PullMessageRequest.newBuilder()
+                .setGroup(Resource.newBuilder().setName("g"))
+                .setMessageQueue(queue(queueId))
+                .setOffset(offset)
+                .setFilterExpression(FilterExpression.newBuilder().setExpression(tags))
+                .setBatchSize(10)
+                .setLongPollingTimeout(Duration.newBuilder().setSeconds(5))
+                .build();
+        consuming.pullMessage().handle(client("c"), request.toByteString(), sink);
+        loop.settle();
+        return sink;
+    }
+
+    static MessageQueue queue(int queueId) {
+        return MessageQueue.newBuilder()
+                .setTopic(Resource.newBuilder().setName("topic"))
+                .setId(queueId)
+                .build();
+    }
+
+    /** What arrived at a client. */
+    static final class Sink implements ResponseSink {
+
+        final List<ByteString> responses = new ArrayList<>();
+        volatile boolean completed;
+        volatile boolean notLeader;
+        private boolean cancelled;
+        private final List<Runnable> onCancel = new ArrayList<>();
+        private final ClientMethod method;
+        private final ByteString request;
+
+        /** Of a receive. */
+        Sink() {
+            this(ClientMethod.RECEIVE_MESSAGE, ByteString.EMPTY);
+        }
+
+        Sink(ClientMethod method, ByteString request) {
+            this.method = method;
+            this.request = request;
+        }
+
+        void cancel() {
+            cancelled = true;
+            onCancel.forEach(Runnable::run);
+        }
+
+        boolean answered() {
+            return completed || notLeader;
+        }
+
+        Code receiveCode() {
+            assertThat(completed).isTrue();
+            assertThat(receiveResponses().get(receiveResponses().size() - 1).hasDeliveryTimestamp())
+                    .isTrue();
+            return receiveResponses().get(0).getStatus().getCode();
+        }
+
+        String receiveText() {
+            return receiveResponses().get(0).getStatus().getMessage();
+        }
+
+        List<Message> messages() {
+            assertThat(receiveCode()).isEqualTo(Code.OK);
+            return receiveResponses().stream()
+                    .filter(ReceiveMessageResponse::hasMessage)
+                    .map(ReceiveMessageResponse::getMessage)
+                    .toList();
+        }
+
+        List<String> ids() {
+            return messages().stream()
+                    .map(message -> message.getSystemProperties().getMessageId())
+                    .toList();
+        }
+
+        String handle(int i) {
+            return messages().get(i).getSystemProperties().getReceiptHandle();
+        }
+
+        int attempt(int i) {
+            return messages().get(i).getSystemProperties().getDeliveryAttempt();
+        }
+
+        private List<ReceiveMessageResponse> receiveResponses() {
+            return responses.stream()
+                    .map(bytes -> parse(ReceiveMessageResponse.parser(), bytes))
+                    .toList();
+        }
+
+        AckMessageResponse ackResponse() {
+            assertThat(completed).isTrue();
+            return parse(AckMessageResponse.parser(), responses.get(0));
+        }
+
+        ChangeInvisibleDurationResponse changeResponse() {
+            assertThat(completed).isTrue();
+            return parse(ChangeInvisibleDurationResponse.parser(), responses.get(0));
+        }
+
+        List<PullMessageResponse> pullResponses() {
+            assertThat(completed).isTrue();
+            return responses.stream()
+                    .map(bytes -> parse(PullMessageResponse.parser(), bytes))
+                    .toList();
+        }
+
+        Status pullStatus() {
+            return pullResponses().get(0).getStatus();
+        }
+
+        static <T> T parse(com.google.protobuf.Parser<T> parser, ByteString bytes) {
+            try {
+                return parser.parseFrom(bytes);
+            } catch (InvalidProtocolBufferException e) {
+                throw new AssertionError(e);
+            }
+        }
+
+        @Override
+        public void next(ByteString response) {
+            assertThat(answered()).isFalse();
+            responses.add(response);
+        }
+
+        @Override
+        public List<ByteString> refusal(Status status) {
+            return method.refusal(status, request, Instant.EPOCH);
+        }
+
+        @Override
+        public void complete() {
+            assertThat(answered()).isFalse();
+            completed = true;
+        }
+
+        @Override
+        public void notLeader() {
+            assertThat(answered()).isFalse();
+            assertThat(responses).isEmpty();
+            notLeader = true;
+        }
+
+        @Override
+        public boolean cancelled() {
+            return cancelled;
+        }
+
+        @Override
+        public void onCancel(Runnable action) {
+            onCancel.add(action);
+        }
+    }
+
+    // ---- what consuming stands on ----
+
+    @Override
+    public long minOffset(int topicId, int queueId) {
+        return floors.getOrDefault(queueId, 0L);
+    }
+
+    @Override
+    public long maxOffset(int topicId, int queueId) {
+        looks++;
+        long end = queues.getOrDefault(queueId, List.of()).size();
+        Runnable looked = whenLooked;
+        whenLooked = () -> {};
+        looked.run();
+        return end;
+    }
+
+    @Override
+    public long offsetAt(int topicId, int queueId, long timestampMillis) {
+        return Math.max(0, Math.min(maxOffset(topicId, queueId), timestampMillis - firstStoredMillis));
+    }
+
+    @Override
+    public CompletableFuture<List<StoredMessage>> read(
+            int topicId, int queueId, long offset, int messagesMax, long bytesMax) {
+        beforeRead.run();
+        if (readFailure.isPresent()) {
+            return CompletableFuture.failedFuture(readFailure.get());
+        }
+        long from = Math.max(offset, minOffset(topicId, queueId));
+        long to = Math.min(maxOffset(topicId, queueId), from + messagesMax);
+        List<StoredMessage> messages = new ArrayList<>();
+        long bytes = 0;
+        for (long i = from; i < to && (messages.isEmpty() || bytes < bytesMax); i++) {
+            StoredMessage message = queues.getOrDefault(queueId, List.of()).get((int) i);
+            messages.add(message);
+            reads++;
+            bytes += message.bytes().remaining();
+        }
+        return CompletableFuture.completedFuture(messages);
+    }
+
+    @Override
+    public Optional<TopicView> topic(String name) {
+        return name.equals("topic") ? topic(currentTopicId) : Optional.empty();
+    }
+
+    @Override
+    public Optional<TopicView> topic(int topicId) {
+        return topicExists && topicId == currentTopicId
+                ? Optional.of(new TopicView("topic", currentTopicId, queueCount, java.time.Duration.ofDays(3)))
+                : Optional.empty();
+    }
+
+    @Override
+    public List<TopicView> all() {
+        return topic("topic").stream().toList();
+    }
+
+    @Override
+    public long version() {
+        return 1;
+    }
+
+    @Override
+    public void onChange(Consumer<Change> listener) {
+        topicListeners.add(listener);
+    }
+
+    @Override
+    public long tags(int topicId, int queueId, long offset, int messagesMax, TagVisitor visitor) {
+        long from = Math.max(offset, minOffset(topicId, queueId));
+        long end = Math.min(maxOffset(topicId, queueId), from + messagesMax);
+        for (long i = from; i < end; i++) {
+            MessageScan scan = new MessageScan();
+            assertThat(scan.scan(
+                            queues.getOrDefault(queueId, List.of()).get((int) i).bytes()))
+                    .isTrue();
+            visitor.visit(i, scan.tagHash());
+        }
+        return Math.max(offset, end);
+    }
+
+    @Override
+    public long groups(int topicId, int queueId, long offset, int messagesMax, TagVisitor visitor) {
+        throw new AssertionError("no topic here has messages in order");
+    }
+
+    @Override
+    public Optional<Set<Filter>> filters(String group, String topic) {
+        return audience;
+    }
+
+    @Override
+    public boolean alive(String clientId) {
+        return !gone.contains(clientId);
+    }
+
+    @Override
+    public void onDisconnected(Consumer<String> listener) {
+        disconnectedListeners.add(listener);
+    }
+
+    @Override
+    public void onGone(Consumer<String> listener) {
+        goneListeners.add(listener);
+    }
+
+    /** Consumers' progress has none. */
+    private static final class NoResults implements Proposals.Results {
+        @Override
+        public <R> R result(long logIndex, Class<R> type) {
+            return type.cast(CommandApplier.NO_RESULT);
+        }
+    }
+}

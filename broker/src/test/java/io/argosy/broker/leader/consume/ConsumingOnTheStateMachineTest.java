@@ -1,0 +1,324 @@
+package io.argosy.broker.leader.consume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.SingleNodeRaft;
+import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.broker.leader.core.Access;
+import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.Proposals;
+import io.argosy.broker.leader.core.TopicUse;
+import io.argosy.broker.leader.core.WorkingMemory;
+import io.argosy.broker.leader.leases.ConsumeConfig;
+import io.argosy.broker.leader.leases.ConsumeThread;
+import io.argosy.broker.leader.publish.SendTogether;
+import io.argosy.broker.leader.publish.TopicDoor;
+import io.argosy.broker.leader.publish.WriteGate;
+import io.argosy.broker.leader.session.ClientLiveness;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.group.AppliedProgress;
+import io.argosy.broker.state.group.GroupViews;
+import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.topic.Topics;
+import io.argosy.proto.v1.SendTogetherRequest;
+import io.argosy.proto.v1.SendTogetherResponse;
+import io.argosy.proto.v1.SettledMessage;
+import io.argosy.proto.v1.StoredPlace;
+import io.argosy.proto.v2.AckMessageEntry;
+import io.argosy.proto.v2.AckMessageRequest;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.raft.Entry;
+import io.argosy.server.listener.ByteBudget;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Consuming on its own thread, above the real state machine, index and reader. */
+class ConsumingOnTheStateMachineTest {
+
+    private final ExecutorService workers = Executors.newFixedThreadPool(2);
+    private final BlockingQueue<Throwable> failures = new LinkedBlockingQueue<>();
+    private Replica replica = new Replica(new InMemoryStateStore(), List.of());
+
+    @AfterEach
+    void stop() {
+        replica.consuming.close();
+        workers.shutdownNow();
+        assertThat(failures).isEmpty();
+    }
+
+    @Test
+    void whatIsPublishedIsReceivedAcknowledgedAndStaysSoAfterACrash() {
+        replica.propose(new CreateTopic(1, "topic", 4, Duration.ofDays(3)));
+        Sink waiting = replica.receive();
+
+        replica.publish(2, 3);
+        replica.publish(3, 40);
+
+        List<Message> messages = new ArrayList<>(answered(waiting).messages());
+        while (messages.size() < 43) {
+            messages.addAll(answered(replica.receive()).messages());
+        }
+        assertThat(messages.stream()
+                        .map(message -> message.getSystemProperties().getMessageId()))
+                .doesNotHaveDuplicates()
+                .hasSize(43);
+        Message first = messages.get(0);
+        assertThat(replica.ack(first.getSystemProperties().getReceiptHandle())).isEqualTo(Code.OK);
+
+        replica.crash();
+
+        assertThat(replica.ack(messages.get(1).getSystemProperties().getReceiptHandle()))
+                .isEqualTo(Code.OK);
+        assertThat(replica.ack(first.getSystemProperties().getReceiptHandle())).isEqualTo(Code.OK);
+        GroupViews.GroupView view = replica.applied.group("g").orElseThrow();
+        assertThat(view.queues().stream().mapToLong(GroupViews.QueueView::lag).sum())
+                .isEqualTo(41);
+    }
+
+    @Test
+    void aDeletedTopicTakesItsProgressAlongAndEndsTheWait() {
+        replica.propose(new CreateTopic(1, "topic", 4, Duration.ofDays(3)));
+        replica.publish(0, 1);
+        assertThat(replica.ack(answered(replica.receive())
+                        .messages()
+                        .get(0)
+                        .getSystemProperties()
+                        .getReceiptHandle()))
+                .isEqualTo(Code.OK);
+        Sink waiting = replica.receive();
+
+        replica.propose(new DeleteTopic(2, "topic"));
+
+        assertThat(answered(waiting).receiveCode()).isEqualTo(Code.TOPIC_NOT_FOUND);
+        assertThat(replica.applied.group("g").orElseThrow().queues()).isEmpty();
+    }
+
+    @Test
+    void whatIsMadeOfAMessageIsStoredWithItsAcknowledgementOrNotAtAll() {
+        replica.propose(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        replica.propose(new CreateTopic(1, "topic", 1, Duration.ofDays(3)));
+        replica.propose(new CreateTopic(1, "bills", 2, Duration.ofDays(3)));
+        replica.propose(new CreateTopic(1, "parcels", 1, Duration.ofDays(3)));
+        replica.publish(0, 2);
+        Sink received = answered(replica.receive());
+
+        SendTogetherResponse done = replica.sendTogether("a", received.handle(0));
+        SendTogetherResponse repeated = replica.sendTogether("a", received.handle(0));
+        SendTogetherResponse late = replica.sendTogether("b", received.handle(0));
+
+        assertThat(done.getStatus().getCode()).isEqualTo(Code.OK);
+        assertThat(done.getPlacesList()).extracting(StoredPlace::getOffset).containsExactly(0L, 0L, 1L);
+        assertThat(repeated).isEqualTo(done);
+        assertThat(late.getStatus().getCode()).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(replica.stored("bills")).isEqualTo(2);
+        assertThat(replica.stored("parcels")).isEqualTo(1);
+        assertThat(replica.lag()).isEqualTo(1);
+
+        replica.crash();
+
+        assertThat(replica.sendTogether("a", received.handle(0))).isEqualTo(done);
+        assertThat(replica.sendTogether("c", received.handle(1)).getStatus().getCode())
+                .isEqualTo(Code.OK);
+        assertThat(replica.stored("parcels")).isEqualTo(2);
+        assertThat(replica.lag()).isZero();
+    }
+
+    private static Sink answered(Sink sink) {
+        Awaitility.await().atMost(Duration.ofSeconds(20)).until(sink::answered);
+        return sink;
+    }
+
+    private final class Replica implements Leadership, ClientLiveness {
+
+        @Override
+        public Optional<Set<Filter>> filters(String group, String topic) {
+            return Optional.empty();
+        }
+
+        private final InMemoryStateStore store;
+        private final SingleNodeRaft raft;
+        private final ReplicatedState state;
+        private final AppliedProgress applied;
+        private final Consuming consuming;
+        private final View view;
+
+        Replica(InMemoryStateStore store, List<Entry> log) {
+            this.store = store;
+            state = ReplicatedState.of(store);
+            applied = state.progress();
+            raft = new SingleNodeRaft(state.machine(), log);
+            view = new View(log.size() + 1, Optional.empty(), true);
+            consuming = Consuming.start(
+                    new Consuming.Parts(
+                            raft,
+                            new Proposals(raft, state.machine()::result),
+                            this,
+                            state.topics(),
+                            new TopicUse(state.topics(), Access.OPEN),
+                            applied,
+                            this,
+                            new DeliveryEncoder("127.0.0.1"),
+                            workers,
+                            new ByteBudget(64 << 20, Integer.MAX_VALUE),
+                            new WorkingMemory(64 << 20),
+                            new Consuming.Attempts(() -> true, () -> true, () -> true, () -> true, Duration.ofDays(3)),
+                            () -> true,
+                            () -> true,
+                            InstantSource.system()),
+                    ConsumeConfig.DEFAULT,
+                    state.queues(),
+                    new QueueReader(raft.log(), state.topics()),
+                    new ConsumeThread("consume", System::nanoTime, failures::add));
+        }
+
+        void crash() {
+            consuming.close();
+            replica = new Replica(store.crash(), raft.entries());
+        }
+
+        void propose(Command command) {
+            ByteBuffer payload = command.encode();
+            raft.propose(payload, Entry.crcOf(payload), result -> {});
+        }
+
+        void publish(int queueId, int count) {
+            List<byte[]> messages = new ArrayList<>();
+            for (int i = 0; i < count; i++) {
+                messages.add(Message.newBuilder()
+                        .setTopic(Resource.newBuilder().setName("topic"))
+                        .setSystemProperties(SystemProperties.newBuilder().setMessageId("M" + queueId + "-" + i))
+                        .setBody(ByteString.copyFromUtf8("body " + i))
+                        .build()
+                        .toByteArray());
+            }
+            int bytes = messages.stream().mapToInt(message -> message.length).sum();
+            PublishBatch.Builder batch =
+                    new PublishBatch.Builder(1, queueId, 5, PublishBatch.ClientHash.NONE, count, bytes);
+            messages.forEach(message -> batch.add(ByteBuffer.wrap(message), 0, message.length, 0));
+            propose(batch.build());
+        }
+
+        Sink receive() {
+            Sink sink = new Sink();
+            consuming
+                    .receiveMessage()
+                    .handle(context(), ConsumingFixture.push("g").build().toByteString(), sink);
+            return sink;
+        }
+
+        Code ack(String handle) {
+            Sink sink = new Sink();
+            AckMessageRequest request = AckMessageRequest.newBuilder()
+                    .setGroup(Resource.newBuilder().setName("g"))
+                    .setTopic(Resource.newBuilder().setName("topic"))
+                    .addEntries(AckMessageEntry.newBuilder().setReceiptHandle(handle))
+                    .build();
+            consuming.ackMessage().handle(context(), request.toByteString(), sink);
+            return answered(sink).ackResponse().getStatus().getCode();
+        }
+
+        /** Two bills and a parcel, made of the message with that handle. */
+        SendTogetherResponse sendTogether(String id, String handle) {
+            SendTogetherRequest request = SendTogetherRequest.newBuilder()
+                    .addMessages(output("bills", id + 1))
+                    .addMessages(output("parcels", id + 2))
+                    .addMessages(output("bills", id + 3))
+                    .addAllQueueIds(List.of(1, -1, 1))
+                    .addSettled(SettledMessage.newBuilder()
+                            .setGroup("g")
+                            .setTopic("topic")
+                            .setReceiptHandle(handle))
+                    .build();
+            Proposals proposals = new Proposals(raft, state.machine()::result);
+            SendTogether call = new SendTogether(
+                    proposals,
+                    new TopicDoor(
+                            proposals,
+                            state.topics(),
+                            Topics.AutoCreate.DEFAULT,
+                            CreateTopic.RETENTION_DEFAULT,
+                            WriteGate.OPEN,
+                            InstantSource.system()),
+                    state.features(),
+                    consuming.inputs(),
+                    InstantSource.system());
+            Sink sink = new Sink();
+            call.handle(context(), request, sink);
+            return Sink.parse(
+                    SendTogetherResponse.parser(), answered(sink).responses.get(0));
+        }
+
+        private static Message output(String topic, String id) {
+            return Message.newBuilder()
+                    .setTopic(Resource.newBuilder().setName(topic))
+                    .setSystemProperties(SystemProperties.newBuilder().setMessageId(id))
+                    .setBody(ByteString.copyFromUtf8("made of it"))
+                    .build();
+        }
+
+        long stored(String topic) {
+            TopicView view = state.topics().topic(topic).orElseThrow();
+            return IntStream.range(0, view.queueCount())
+                    .mapToLong(queue -> state.queues().maxOffset(view.topicId(), queue))
+                    .sum();
+        }
+
+        long lag() {
+            return applied.group("g").orElseThrow().queues().stream()
+                    .mapToLong(GroupViews.QueueView::lag)
+                    .sum();
+        }
+
+        private CallContext context() {
+            return new CallContext("c", "JAVA", "5.2.0", "", "grpc", System.nanoTime() + 20_000_000_000L);
+        }
+
+        @Override
+        public View view() {
+            return view;
+        }
+
+        @Override
+        public void onChange(Runnable listener) {}
+
+        @Override
+        public boolean alive(String clientId) {
+            return true;
+        }
+
+        @Override
+        public void onDisconnected(Consumer<String> listener) {}
+
+        @Override
+        public void onGone(Consumer<String> listener) {}
+    }
+}

@@ -1,0 +1,694 @@
+package io.argosy.broker.leader.consume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.broker.leader.core.WorkingMemory;
+import io.argosy.broker.leader.deadletter.DeadLetterCalls;
+import io.argosy.broker.state.command.ConfigureGroup;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.GroupSettings;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.command.WhenFull;
+import io.argosy.broker.state.filter.Filter;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueRequest;
+import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueResponse;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.raft.ProposeResult;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** What becomes of messages that always fail. */
+class DeadLettersTest extends ConsumersOfAGroup {
+
+    @Test
+    void refusedAsOftenAsItMayBeAMessageBecomesADeadLetterAndSaysWhy() {
+        attempts(2, 1);
+        publish(3);
+        List<Message> first = receive(true).messages();
+        assertThat(first).hasSize(3);
+        assertThat(refuse(first.get(1), 1, "grpc-java")).isEqualTo(Code.OK);
+        pass(2);
+        List<Message> second = receive(true).messages();
+        assertThat(second).hasSize(1);
+        assertThat(letters()).isEmpty();
+
+        assertThat(refuse(second.get(0), 1, "grpc-java")).isEqualTo(Code.OK);
+        pass(1);
+
+        assertThat(letters()).singleElement().satisfies(letter -> {
+            assertThat(letter.getTopic().getName()).isEqualTo(LETTERS);
+            assertThat(letter.getBody().toStringUtf8()).isEqualTo("body 1");
+            assertThat(letter.getSystemProperties().getMessageId()).isEqualTo("M1");
+            assertThat(letter.getSystemProperties().getTag()).isEqualTo("paid");
+            assertThat(letter.getSystemProperties().getDeadLetterQueue().getTopic())
+                    .isEqualTo("orders");
+            assertThat(letter.getUserPropertiesMap())
+                    .containsEntry("number", "1")
+                    .containsEntry("DLQ_REASON", "refused by its consumer")
+                    .containsEntry("DLQ_ATTEMPTS", "2")
+                    .containsEntry("DLQ_ORIGIN_TOPIC", "orders")
+                    .containsEntry("DLQ_ORIGIN_QUEUE", "1")
+                    .containsEntry("DLQ_ORIGIN_OFFSET", "1");
+        });
+        assertThat(lag()).isEqualTo(2);
+        assertThat(receive(true).answered()).isFalse();
+    }
+
+    private void fail(String failure) {
+        Sink sink = change(receive(true).messages().get(0), 1, "argosy-client", failure);
+        assertThat(sink.changeResponse().getStatus().getCode()).isEqualTo(Code.OK);
+    }
+
+    private Map<String, String> saidByTheLetter() {
+        assertThat(letters()).hasSize(1);
+        return letters().get(0).getUserPropertiesMap();
+    }
+
+    @Test
+    void aLetterHasTheFailureOfItsLastAttemptWhoeverLeads() {
+        attempts(2, 1);
+        publish(1);
+        fail("NoRoute: first");
+        pass(2);
+        Message last = receive(true).messages().get(0);
+        // The refusal gets into the log, and nothing after it.
+        leader.raft.hold();
+        change(last, 1, "argosy-client", "NoWeight: order\n[order-378]");
+        leader.raft.release();
+        leader.raft.refuseWith(new ProposeResult.Busy("disk full"));
+        pass(1);
+        assertThat(letters()).isEmpty();
+
+        failOver();
+        receive(true);
+        pass(11);
+
+        assertThat(saidByTheLetter())
+                .containsEntry("DLQ_REASON", "refused by its consumer")
+                .containsEntry("DLQ_FAILURE", "NoWeight: order [order-378]")
+                .containsEntry("DLQ_FAILURE_KIND", "NoWeight: order [order-#]");
+    }
+
+    @Test
+    void theFailureOfAnEarlierAttemptIsNotThatOfTheLetter() {
+        attempts(2, 1);
+        publish(1);
+        fail("NoRoute: first");
+        pass(2);
+        assertThat(receive(false).messages()).hasSize(1);
+
+        pass(11);
+
+        assertThat(saidByTheLetter())
+                .containsEntry("DLQ_REASON", "not acknowledged in time")
+                .doesNotContainKeys("DLQ_FAILURE", "DLQ_FAILURE_KIND");
+    }
+
+    /** An older replica could not read the entry. */
+    @Test
+    void untilAllReplicasKnowOfFailuresTheLogHasNone() {
+        failuresKept = false;
+        attempts(1);
+        publish(1);
+
+        fail("NoRoute");
+        pass(1);
+
+        assertThat(saidByTheLetter()).containsEntry("DLQ_REASON", "refused by its consumer");
+        assertThat(leader.raft.entries())
+                .noneMatch(entry -> StandardCharsets.ISO_8859_1
+                        .decode(entry.payload().duplicate())
+                        .toString()
+                        .contains("NoRoute"));
+    }
+
+    @Test
+    void failuresAreKeptAsFarAsThereIsMemory() {
+        WorkingMemory.Account texts = memory.of(WorkingMemory.Use.FAILURE_TEXTS);
+        attempts(2, 1);
+        publish(1);
+        fail("x".repeat(200));
+        assertThat(texts.bytes()).isGreaterThan(200);
+        pass(2);
+
+        texts.takeAnyway(memory.maxBytes() / 2);
+        fail("NoRoute");
+        texts.giveBack(memory.maxBytes() / 2);
+        pass(1);
+
+        assertThat(saidByTheLetter()).containsEntry("DLQ_ATTEMPTS", "2").doesNotContainKey("DLQ_FAILURE");
+        assertThat(texts.bytes()).isZero();
+    }
+
+    /** No consumer waits for messages of the group by then. */
+    @Test
+    void theEndOfTheLastTimeOutIsTheEndToo() {
+        attempts(1);
+        publish(20);
+        assertThat(receive(false).messages()).hasSize(20);
+
+        pass(11);
+
+        assertThat(letters()).hasSize(20);
+        assertThat(lag()).isZero();
+    }
+
+    @Test
+    void eachIsALetterOnceWhoeverLeads() {
+        attempts(1);
+        publish(30);
+        assertThat(receive(false).messages()).hasSize(30);
+        leader.raft.hold();
+        pass(11);
+        failOver();
+        assertThat(letters().size()).isLessThan(30);
+        Sink sink = receive(false);
+        pass(11);
+        failOver();
+        receive(false);
+        pass(30);
+
+        assertThat(sink.answered()).isTrue();
+        assertThat(letters().stream().map(letter -> letter.getSystemProperties().getMessageId()))
+                .hasSize(30)
+                .doesNotHaveDuplicates();
+        assertThat(lag()).isZero();
+    }
+
+    /** An entry whose proposer never heard what became of it is not done twice. */
+    @Test
+    void anUnknownOutcomeIsFoundOut() {
+        attempts(1);
+        publish(1);
+        receive(false);
+        leader.commit(new CreateTopic(1, LETTERS, 1, java.time.Duration.ofDays(3)));
+        leader.raft.refuseWith(new ProposeResult.Busy("disk full"));
+        pass(11);
+        assertThat(letters()).isEmpty();
+        leader.raft.refuseNothing();
+        pass(10);
+
+        assertThat(letters()).hasSize(1);
+        assertThat(lag()).isZero();
+    }
+
+    @Test
+    void withoutALimitOfItsOwnAGroupHasSeventeenAttempts() {
+        publish(1);
+        for (int attempt = 1; attempt <= 17; attempt++) {
+            assertThat(receive(false).messages())
+                    .singleElement()
+                    .satisfies(
+                            message -> assertThat(message.getSystemProperties().getDeliveryAttempt())
+                                    .isPositive());
+            assertThat(letters()).isEmpty();
+            pass(11);
+        }
+        assertThat(letters()).hasSize(1);
+    }
+
+    @Test
+    void untilAllReplicasKnowWhatFollowsThereIsNoLastAttempt() {
+        ends = false;
+        attempts(1);
+        publish(1);
+        for (int attempt = 0; attempt < 20; attempt++) {
+            assertThat(receive(false).messages()).hasSize(1);
+            pass(11);
+        }
+        assertThat(letters()).isEmpty();
+    }
+
+    @Test
+    void aLetterThatFailsStaysALetter() {
+        attempts(1);
+        publish(1);
+        receive(false);
+        pass(11);
+        leader.commit(new ConfigureGroup(
+                1, "readers", new GroupSettings(Optional.of(1), Optional.empty(), Optional.empty(), Optional.empty())));
+        for (int attempt = 0; attempt < 3; attempt++) {
+            Sink sink = new Sink();
+            var request = ConsumingFixture.receive("readers");
+            request.getMessageQueueBuilder().getTopicBuilder().setName(LETTERS);
+            consuming
+                    .receiveMessage()
+                    .handle(client("grpc-java"), request.build().toByteString(), sink);
+            loop.settle();
+            assertThat(sink.messages()).hasSize(1);
+            pass(11);
+        }
+        assertThat(leader.topics.topic("%DLQ%readers")).isEmpty();
+    }
+
+    @Test
+    void theGroupsDelaysHoldThoughAClientAsksForLess() {
+        attempts(5, 20, 60);
+        publish(1);
+        Message message = receive(true).messages().get(0);
+        refuse(message, 0, "grpc-java");
+        pass(18);
+        Sink early = receive(true);
+        assertThat(early.answered()).isFalse();
+        pass(3);
+        Message again = early.messages().get(0);
+        refuse(again, 0, "grpc-java");
+        pass(55);
+        assertThat(receive(true).answered()).isFalse();
+    }
+
+    /** It takes the seconds that it was told for milliseconds. */
+    @Test
+    void delaysOfTheNodeClientAreSeconds() {
+        publish(1);
+        Message message = receive(true).messages().get(0);
+        refuse(message, 0, "grpc-node-js/1.14");
+        Sink early = receive(true);
+        assertThat(early.answered()).isFalse();
+        pass(1);
+        assertThat(early.messages()).hasSize(1);
+    }
+
+    @Test
+    void aConsumerMaySendAMessageThereAtOnce() throws Exception {
+        publish(2);
+        Message message = receive(true).messages().get(0);
+        Sink sink = forward(message);
+
+        assertThat(code(sink)).isEqualTo(Code.OK);
+        assertThat(letters())
+                .singleElement()
+                .satisfies(letter -> assertThat(letter.getUserPropertiesMap())
+                        .containsEntry("DLQ_REASON", "given up by its consumer")
+                        .containsEntry("DLQ_ATTEMPTS", "1"));
+        assertThat(code(forward(message))).isEqualTo(Code.OK);
+        assertThat(letters()).hasSize(1);
+    }
+
+    /** A yes means that the letter is there; else the next leader is asked, with the same handle. */
+    @Test
+    void aConsumerHearsThatItsMessageIsThereOnceItIs() throws Exception {
+        publish(1);
+        Message message = receive(true).messages().get(0);
+        pass(1);
+        leader.raft.hold();
+        Sink sink = forward(message);
+        pass(10);
+        assertThat(sink.answered()).isFalse();
+        failOver();
+
+        assertThat(letters()).isEmpty();
+        assertThat(code(forward(message))).isEqualTo(Code.OK);
+        assertThat(letters()).hasSize(1);
+    }
+
+    /** The log says that it is a letter, whatever its consumer decided meanwhile. */
+    @Test
+    void aLetterIsInNobodysHandsThoughItsTimeWasExtendedOnItsWay() {
+        publish(1);
+        leader.commit(new CreateTopic(1, LETTERS, 1, java.time.Duration.ofDays(3)));
+        Message message = receive(false).messages().get(0);
+        pass(1);
+        leader.raft.hold();
+        forward(message);
+        change(message, 20, "grpc-java");
+        leader.raft.release();
+        loop.settle();
+        assertThat(letters()).hasSize(1);
+        pass(60);
+
+        assertThat(receive(false).answered()).isFalse();
+    }
+
+    private static Code code(Sink sink) throws Exception {
+        return ForwardMessageToDeadLetterQueueResponse.parseFrom(sink.responses.get(0))
+                .getStatus()
+                .getCode();
+    }
+
+    private Sink forward(Message message) {
+        Sink sink = new Sink();
+        ForwardMessageToDeadLetterQueueRequest request = ForwardMessageToDeadLetterQueueRequest.newBuilder()
+                .setGroup(Resource.newBuilder().setName("g"))
+                .setTopic(Resource.newBuilder().setName("orders"))
+                .setReceiptHandle(message.getSystemProperties().getReceiptHandle())
+                .build();
+        consuming.forwardToDeadLetters().handle(client("grpc-java"), request.toByteString(), sink);
+        loop.settle();
+        return sink;
+    }
+
+    @Test
+    void aDeletedTopicOfLettersComesBack() {
+        attempts(1);
+        publish(1);
+        receive(false);
+        pass(11);
+        leader.commit(new DeleteTopic(1, LETTERS));
+        publish(1);
+        receive(false);
+        pass(11);
+
+        assertThat(letters()).hasSize(1);
+    }
+
+    @Test
+    void lettersGoBackOnceHoweverOftenSomebodyBegins() {
+        attempts(1);
+        publish(5);
+        receive(false);
+        pass(11);
+        assertThat(letters()).hasSize(5);
+        leader.raft.refuseWith(new ProposeResult.Busy("disk full"));
+        List<DeadLetterCalls.Redriven> broken = redrive(Filter.ALL, 3);
+        failOver();
+
+        assertThat(redrive(Filter.ofTags("other"), 100)).containsExactly(new DeadLetterCalls.Redriven(true, 0, ""));
+        assertThat(redrive(Filter.ofTags("paid"), 3)).containsExactly(new DeadLetterCalls.Redriven(true, 3, ""));
+        failOver();
+        assertThat(redrive(Filter.ALL, 100)).containsExactly(new DeadLetterCalls.Redriven(true, 2, ""));
+        assertThat(redrive(Filter.ALL, 100)).containsExactly(new DeadLetterCalls.Redriven(true, 0, ""));
+
+        assertThat(broken).allMatch(redriven -> redriven.moved() == 0);
+        List<Message> again = receive(false).messages();
+        assertThat(again).hasSize(5).allSatisfy(message -> {
+            assertThat(message.getTopic().getName()).isEqualTo("orders");
+            assertThat(message.getUserPropertiesMap())
+                    .containsOnlyKeys("number", "DLQ_RETURNS")
+                    .containsEntry("DLQ_RETURNS", "1");
+            assertThat(message.getSystemProperties().getDeliveryAttempt()).isEqualTo(1);
+        });
+    }
+
+    @Test
+    void lettersThatAFilterLeavesOutCanStillGoBack() {
+        attempts(1);
+        publish(5);
+        receive(false);
+        pass(11);
+        filters = Optional.of(Set.of());
+
+        assertThat(redrive(Filter.ofTags("other"), 100)).containsExactly(new DeadLetterCalls.Redriven(true, 0, ""));
+        assertThat(redrive(Filter.ofTags("paid"), 2)).containsExactly(new DeadLetterCalls.Redriven(true, 2, ""));
+        assertThat(redrive(Filter.ALL, 100)).containsExactly(new DeadLetterCalls.Redriven(true, 3, ""));
+    }
+
+    /** To two message groups in turns, all in queue 0. */
+    private void publishInOrder(int count) {
+        leader.commit(
+                new CreateTopic(1, "orders", 1, java.time.Duration.ofDays(3), WhenFull.DELETE_OLDEST, TopicType.FIFO));
+        for (int i = 0; i < count; i++) {
+            String group = i % 2 == 0 ? "even" : "odd";
+            leader.send(SendMessageRequest.newBuilder()
+                    .addMessages(Message.newBuilder()
+                            .setTopic(Resource.newBuilder().setName("orders"))
+                            .setSystemProperties(SystemProperties.newBuilder()
+                                    .setMessageId("M" + i)
+                                    .setMessageType(MessageType.FIFO)
+                                    .setMessageGroup(group))
+                            .setBody(ByteString.copyFromUtf8(String.format(Locale.ROOT, "%s %02d", group, i))))
+                    .build());
+        }
+        loop.settle();
+    }
+
+    private Sink receiveOne() {
+        Sink sink = new Sink();
+        var request = ConsumingFixture.receive("g").setBatchSize(1);
+        request.getMessageQueueBuilder().getTopicBuilder().setName("orders");
+        consuming.receiveMessage().handle(client("grpc-java"), request.build().toByteString(), sink);
+        loop.settle();
+        return sink;
+    }
+
+    /** Ten of each group, which end in another order than they were sent. */
+    private void shuffledLetters() {
+        publishInOrder(20);
+        attempts(1);
+        List<Message> received = receive(false).messages();
+        assertThat(received).hasSize(20);
+        for (int i = 0; i < 20; i++) {
+            forward(received.get((i * 7) % 20));
+        }
+        assertThat(bodies(letters())).hasSize(20).isNotEqualTo(bodies(received));
+    }
+
+    private static List<String> bodies(List<Message> messages) {
+        return messages.stream()
+                .map(message -> message.getBody().toStringUtf8())
+                .toList();
+    }
+
+    private List<DeadLetterCalls.Letter> listed(Filter filter, long from) {
+        List<DeadLetterCalls.Page> pages = new ArrayList<>();
+        consuming.listLetters("g", filter, 0, from, pages::add);
+        loop.settle();
+        return pages.get(0).letters();
+    }
+
+    @Test
+    void messageGroupsComeBackInTheirOrder() {
+        shuffledLetters();
+        List<DeadLetterCalls.Letter> letters = new ArrayList<>(listed(Filter.ALL, 0));
+        letters.sort(java.util.Comparator.comparing(DeadLetterCalls.Letter::originOffset));
+        List<DeadLetterCalls.Redriven> answers = new ArrayList<>();
+
+        consuming.redrive("g", letters, answers::add);
+        loop.settle();
+
+        assertThat(answers).containsExactly(new DeadLetterCalls.Redriven(true, 20, ""));
+        assertThat(listed(Filter.ALL, 0)).isEmpty();
+        List<String> again = bodies(receive(false).messages());
+        for (String group : List.of("even", "odd")) {
+            assertThat(again.stream().filter(body -> body.startsWith(group)))
+                    .hasSize(10)
+                    .isSorted();
+        }
+    }
+
+    @Test
+    void theSameHoldsForThoseWhoDoNotListThem() {
+        shuffledLetters();
+
+        assertThat(redrive(Filter.ALL, 100)).containsExactly(new DeadLetterCalls.Redriven(true, 20, ""));
+
+        assertThat(bodies(receive(false).messages()).stream().filter(body -> body.startsWith("odd")))
+                .hasSize(10)
+                .isSorted();
+    }
+
+    /** All groups that read the topic would get them again. */
+    @Test
+    void lettersStayIfTheOperatorMayNotWriteToTheirTopic() {
+        shuffledLetters();
+        // What a caller says of the letters does not count.
+        List<DeadLetterCalls.Letter> letters = listed(Filter.ALL, 0).stream()
+                .map(letter -> new DeadLetterCalls.Letter(letter.queueId(), letter.offset(), "own", 0, 0, ""))
+                .toList();
+        List<DeadLetterCalls.Redriven> answers = new ArrayList<>();
+        DeadLetterCalls.Refusing refusing =
+                topic -> topic.equals("own") ? Optional.empty() : Optional.of("no right to " + topic);
+
+        consuming.redrive("g", letters, new DeadLetterCalls.RedriveOptions(false, refusing), answers::add);
+        loop.settle();
+        consuming.redrive("g", Filter.ALL, 100, new DeadLetterCalls.RedriveOptions(true, refusing), answers::add);
+        loop.settle();
+
+        assertThat(answers).hasSize(2).containsOnly(new DeadLetterCalls.Redriven(true, 0, "no right to orders"));
+        assertThat(listed(Filter.ALL, 0)).hasSize(20);
+    }
+
+    @Test
+    void lettersOfADeletedTopicStay() {
+        shuffledLetters();
+        List<DeadLetterCalls.Letter> letters = listed(Filter.ALL, 0);
+        leader.commit(new DeleteTopic(1, "orders"));
+        List<DeadLetterCalls.Redriven> answers = new ArrayList<>();
+
+        consuming.redrive("g", letters, answers::add);
+        loop.settle();
+
+        assertThat(answers).singleElement().satisfies(answer -> {
+            assertThat(answer.moved()).isZero();
+            assertThat(answer.problem())
+                    .contains("topic orders", "no longer exists", "\"DLQ_ORIGIN_TOPIC <> 'orders'\"");
+        });
+        assertThat(listed(Filter.ALL, 0)).hasSize(20);
+    }
+
+    @Test
+    void lettersAreListedAsAFilterWantsThem() {
+        attempts(1);
+        publish(5);
+        receive(false);
+        pass(11);
+
+        assertThat(listed(Filter.ofSql("number > 2"), 0))
+                .extracting(DeadLetterCalls.Letter::originOffset)
+                .containsExactlyInAnyOrder(3L, 4L);
+        assertThat(listed(Filter.ofTags("other"), 0)).isEmpty();
+        assertThat(listed(Filter.ALL, 3)).hasSize(2);
+    }
+
+    private DeadLetterCalls.Buried bury(int queueId, long offset) {
+        List<DeadLetterCalls.Buried> answers = new ArrayList<>();
+        consuming.bury("g", "orders", queueId, offset, answers::add);
+        loop.settle();
+        assertThat(answers).hasSize(1);
+        return answers.get(0);
+    }
+
+    /** One message a group at a time: the second one waits for the first. */
+    @Test
+    void anOperatorTakesAMessageFromItsConsumerAndTheNextOneComes() {
+        publishInOrder(4);
+        Message poison = receiveOne().messages().get(0);
+        receiveOne();
+        Sink waiting = receiveOne();
+        assertThat(waiting.answered()).isFalse();
+
+        DeadLetterCalls.Buried buried = bury(0, 0);
+
+        assertThat(buried.outcome()).isEqualTo(DeadLetterCalls.Burial.DONE);
+        assertThat(buried.clientId()).isEqualTo("c");
+        assertThat(buried.messageId()).isEqualTo("M0");
+        assertThat(buried.messageGroup()).isEqualTo("even");
+        assertThat(buried.heldOffset()).isEmpty();
+        assertThat(letters())
+                .singleElement()
+                .satisfies(letter ->
+                        assertThat(letter.getUserPropertiesMap()).containsEntry("DLQ_REASON", "moved by an operator"));
+        assertThat(acknowledge(poison)).isEqualTo(Code.OK);
+        assertThat(bodies(waiting.messages())).containsExactly("even 02");
+        assertThat(letters()).hasSize(1);
+    }
+
+    @Test
+    void anOperatorHearsForWhichMessageTheGroupStillWaits() {
+        publishInOrder(6);
+        receiveOne();
+
+        DeadLetterCalls.Buried buried = bury(0, 2);
+
+        assertThat(buried.outcome()).isEqualTo(DeadLetterCalls.Burial.DONE);
+        assertThat(buried.clientId()).isEmpty();
+        assertThat(buried.heldOffset()).hasValue(0);
+        assertThat(buried.heldBy()).isEqualTo("c");
+        assertThat(bury(0, 2).outcome()).isEqualTo(DeadLetterCalls.Burial.REFUSED);
+        assertThat(letters()).hasSize(1);
+    }
+
+    @Test
+    void whatIsNotThereCannotBeMoved() {
+        publish(1);
+        assertThat(bury(1, 0).problem()).contains("never read topic orders");
+        receive(false);
+
+        assertThat(bury(1, 1).problem()).contains("no message at offset 1");
+        assertThat(bury(2, 0).problem()).contains("no queue 2");
+        assertThat(letters()).isEmpty();
+    }
+
+    private List<DeadLetterCalls.Redriven> redrive(Filter filter, int max) {
+        List<DeadLetterCalls.Redriven> answers = new ArrayList<>();
+        consuming.redrive("g", filter, max, answers::add);
+        loop.settle();
+        pass(3);
+        return answers;
+    }
+
+    @Test
+    void whoWaitsGetsMessagesSoonAfterAPause() {
+        publish(1);
+        GroupSettings none = new GroupSettings(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
+        leader.commit(new ConfigureGroup(
+                1,
+                "g",
+                new GroupSettings(
+                        none.attempts(),
+                        none.delays(),
+                        none.start(),
+                        Optional.of(new GroupSettings.Pause(loop.millis() + 2500, "")))));
+        Sink waiting = receive(false);
+        pass(2);
+        assertThat(waiting.answered()).isFalse();
+        pass(2);
+        assertThat(waiting.messages()).hasSize(1);
+    }
+
+    @Test
+    void aPausedGroupGetsNothingUntilItsTime() {
+        publish(1);
+        long untilMillis = loop.millis() + 60_000;
+        leader.commit(new ConfigureGroup(
+                1,
+                "g",
+                new GroupSettings(
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of(new GroupSettings.Pause(untilMillis, "a bad release")))));
+        Sink paused = receive(false);
+        pass(6);
+        assertThat(paused.receiveText()).contains("paused until", "a bad release");
+        pass(55);
+        assertThat(receive(false).messages()).hasSize(1);
+    }
+
+    @Test
+    void aGroupThatBeganAtTheEndMissesNothingInOtherQueuesWhenTheLeaderChanges() {
+        publish(1);
+        leader.commit(new ConfigureGroup(
+                1,
+                "g",
+                new GroupSettings(
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of(GroupSettings.Start.LATEST),
+                        Optional.empty())));
+        Sink waiting = receive(false);
+        assertThat(waiting.answered()).isFalse();
+        publish(1);
+        assertThat(acknowledge(waiting.messages().get(0))).isEqualTo(Code.OK);
+
+        failOver();
+        publish(0, 1);
+
+        assertThat(receive(false).messages()).hasSize(1);
+    }
+
+    @Test
+    void aGroupHasBegunAtTheEndOnceAConsumerHasAnAnswerThoughTheLeaderDiesAtOnce() {
+        publish(1);
+        leader.commit(new ConfigureGroup(
+                1,
+                "g",
+                new GroupSettings(
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of(GroupSettings.Start.LATEST),
+                        Optional.empty())));
+        Sink waiting = receive(false);
+        publish(1);
+        assertThat(waiting.messages()).hasSize(1);
+
+        failOver();
+        publish(0, 1);
+
+        assertThat(receive(false).messages()).hasSize(2);
+    }
+}

@@ -1,0 +1,292 @@
+package io.argosy.broker.leader.consume;
+
+import static io.argosy.broker.leader.consume.ConsumingFixture.receive;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.Duration;
+import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.broker.state.filter.Filter;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.FilterExpression;
+import io.argosy.proto.v2.FilterType;
+import io.argosy.proto.v2.PullMessageResponse;
+import io.argosy.proto.v2.ReceiveMessageRequest;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class FilteredReceiveTest {
+
+    private final ConsumingFixture f = new ConsumingFixture();
+
+    @AfterEach
+    void whatALeaderKeepsIsGoneWithItsTerm() {
+        f.endTermAndExpectThatNothingIsTaken();
+    }
+
+    private static ReceiveMessageRequest.Builder tagged(String tags) {
+        return receive("g")
+                .setFilterExpression(
+                        FilterExpression.newBuilder().setType(FilterType.TAG).setExpression(tags));
+    }
+
+    private static ReceiveMessageRequest.Builder sql(String condition) {
+        return receive("g")
+                .setFilterExpression(
+                        FilterExpression.newBuilder().setType(FilterType.SQL).setExpression(condition));
+    }
+
+    @Test
+    void aConsumerGetsWhatItsTagsNameAndTheRestIsPassedOver() {
+        f.publish(0, 2, "a");
+        f.publish(0, 3, "b");
+        f.publish(0, 1, "c");
+
+        Sink received = f.call("c1", tagged("a || c"));
+
+        assertThat(received.ids()).containsExactly("M0-0", "M0-1", "M0-5");
+        for (int i = 0; i < 3; i++) {
+            assertThat(f.acked("g", received.handle(i))).isEqualTo(Code.OK);
+        }
+        assertThat(f.progress(0).base()).isEqualTo(6);
+    }
+
+    @Test
+    void conditionsSeeProperties() {
+        f.publish(0, 10);
+
+        assertThat(f.call("c1", sql("number > 6 AND number <> '8'")).ids()).containsExactly("M0-7", "M0-9");
+    }
+
+    @Test
+    void aWaitingConsumerWakesUpForWhatItWants() {
+        Sink waiting = f.call("c1", tagged("a"));
+        f.publish(0, 1, "b");
+        assertThat(waiting.answered()).isFalse();
+
+        f.publish(0, 1, "a");
+
+        assertThat(waiting.ids()).containsExactly("M0-1");
+    }
+
+    @Test
+    void aPullWithAFilterSaysWhereToGoOn() {
+        f.publish(0, 3, "a");
+        f.publish(0, 2000, "b");
+        f.publish(0, 2, "a");
+
+        var first = f.pull(1, 0, "a").pullResponses();
+        assertThat(first.stream()
+                        .filter(PullMessageResponse::hasMessage)
+                        .map(response ->
+                                response.getMessage().getSystemProperties().getQueueOffset()))
+                .containsExactly(1L, 2L, 2003L, 2004L);
+        assertThat(first.get(first.size() - 1).getNextOffset()).isEqualTo(2005);
+
+        Sink waiting = f.pull(3, 0, "c");
+        assertThat(waiting.answered()).isFalse();
+        f.publish(0, 1, "b");
+        assertThat(waiting.answered()).isFalse();
+        f.pass(6000);
+        assertThat(waiting.pullStatus().getCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
+        assertThat(waiting.pullResponses().get(1).getNextOffset()).isEqualTo(2006);
+    }
+
+    @Test
+    void differentFiltersInOneGroupLoseNothing() {
+        f.audience = Optional.of(Set.of(Filter.ofTags("b")));
+        f.publish(0, 1, "a");
+        f.publish(0, 1, "b");
+        Sink first = f.call("c1", tagged("a"));
+        Sink waiting = f.call("c1", tagged("a"));
+
+        Sink second = f.call("c2", tagged("b"));
+
+        assertThat(first.ids()).containsExactly("M0-0");
+        assertThat(second.ids()).containsExactly("M0-1");
+        assertThat(waiting.answered()).isFalse();
+        f.publish(0, 1, "b");
+        f.publish(0, 1, "a");
+        assertThat(waiting.ids()).containsExactly("M0-3");
+        assertThat(f.call("c2", tagged("b")).ids()).containsExactly("M0-2");
+    }
+
+    /** It may be millions of runs between two messages that somebody wants. */
+    @Test
+    void aFilterThatEndsAcknowledgesNothingAgain() {
+        f.audience = Optional.of(Set.of(Filter.ofTags("a"), Filter.ofTags("b")));
+        for (int i = 0; i < 10; i++) {
+            f.publish(0, 1, "a");
+            f.publish(0, 1, "b");
+        }
+        Sink ofA = f.call(
+                "c1", tagged("a").setInvisibleDuration(Duration.newBuilder().setSeconds(600)));
+        Sink ofB = f.call("c2", tagged("b"));
+        for (int i = 1; i < 10; i++) {
+            f.acked("g", ofA.handle(i));
+        }
+        for (int i = 0; i < 10; i++) {
+            f.acked("g", ofB.handle(i));
+        }
+        int before = f.raft.entries.size();
+
+        f.audience = Optional.of(Set.of(Filter.ofTags("a")));
+        f.clientGone("c2");
+        f.pass(20_000);
+
+        assertThat(f.progress(0).base()).isZero();
+        assertThat(f.raft.entries.subList(before, f.raft.entries.size())).isEmpty();
+    }
+
+    @Test
+    void whatALivingClientMayWantWaitsForIt() {
+        f.audience = Optional.of(Set.of(Filter.ofTags("b")));
+        f.publish(0, 1, "b");
+        f.publish(0, 1, "a");
+
+        Sink received = f.call("c1", tagged("a"));
+        f.acked("g", received.handle(0));
+
+        assertThat(f.progress(0).base()).isZero();
+        assertThat(f.call("c2", tagged("b")).ids()).containsExactly("M0-0");
+    }
+
+    @Test
+    void nothingIsPassedOverWhileItIsNotKnownWhoElseReads() {
+        f.audience = Optional.empty();
+        f.publish(0, 1, "b");
+        f.publish(0, 1, "a");
+
+        f.acked("g", f.call("c1", tagged("a")).handle(0));
+
+        assertThat(f.progress(0).base()).isZero();
+    }
+
+    @Test
+    void aMessageThatWasNotAcknowledgedComesAgain() {
+        f.publish(0, 1, "b");
+        f.publish(0, 1, "a");
+        f.call("c1", tagged("a"));
+
+        f.pass(10_000);
+
+        Sink again = f.call("c2", tagged("a"));
+        assertThat(again.ids()).containsExactly("M0-1");
+        assertThat(again.attempt(0)).isEqualTo(2);
+    }
+
+    @Test
+    void aMessageInFlightIsKeptForConsumersThatComeBackWithAnotherFilter() {
+        f.publish(0, 3, "a");
+        f.call("old", tagged("a"));
+        f.clientGone("old");
+        f.audience = Optional.of(Set.of(Filter.ofTags("a || b")));
+        f.pass(10_000);
+
+        assertThat(f.call("new", tagged("a || b")).ids()).containsExactly("M0-0", "M0-1", "M0-2");
+    }
+
+    @Test
+    void aTrimThatOvertakesALookEndsIt() {
+        f.publish(0, 5, "a");
+        f.publish(0, 5, "b");
+        f.publish(0, 1, "a");
+        f.beforeRead = () -> f.trim(0, 10);
+
+        assertThat(f.call("c1", tagged("a")).ids()).containsExactly("M0-10");
+    }
+
+    @Test
+    void theNextLeaderGoesOn() {
+        f.publish(0, 100, "b");
+        f.publish(0, 2, "a");
+        Sink received = f.call("c1", tagged("a").setBatchSize(1));
+        f.acked("g", received.handle(0));
+
+        f.changeLeader();
+
+        assertThat(f.call("c1", tagged("a")).ids()).containsExactly("M0-101");
+    }
+
+    @Test
+    void rareTagsAreFoundWithoutReadingTheRest() {
+        f.publish(0, 50_000, "b");
+        f.publish(0, 1, "a");
+        f.reads = 0;
+
+        assertThat(f.call("c1", tagged("a")).ids()).containsExactly("M0-50000");
+
+        assertThat(f.reads).isLessThan(10);
+    }
+
+    @Test
+    void aMessageThatCannotBeReadNowIsNotPassedOver() {
+        f.publish(0, 1, "a");
+        f.readFailure = Optional.of(new IllegalStateException("damaged"));
+        Sink waiting = f.call("c1", sql("number = '0'"));
+        assertThat(waiting.answered()).isFalse();
+
+        f.readFailure = Optional.empty();
+        f.pass(1_000);
+
+        assertThat(waiting.ids()).containsExactly("M0-0");
+    }
+
+    /** Random filters, deaths and changes of leader: each message reaches a client that wants it, and only such. */
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3, 4, 5})
+    void eachMessageIsAcknowledgedByAClientThatWantsIt(long seed) {
+        Random random = new Random(seed);
+        List<String> tags = List.of("a", "b", "c");
+        Set<String> expected = new HashSet<>();
+        Set<String> acknowledged = new HashSet<>();
+        int[] published = new int[3];
+        f.audience = Optional.of(Set.of(Filter.ofTags("a"), Filter.ofTags("b || a")));
+        for (int step = 0; step < 300; step++) {
+            int queue = random.nextInt(3);
+            int choice = random.nextInt(10);
+            if (choice < 4) {
+                String tag = tags.get(random.nextInt(3));
+                int count = 1 + random.nextInt(5);
+                for (int i = 0; i < count && !tag.equals("c"); i++) {
+                    expected.add("M" + queue + "-" + (published[queue] + i));
+                }
+                published[queue] += count;
+                f.publish(queue, count, tag);
+            } else if (choice < 9) {
+                take(random.nextBoolean() ? "a" : "a || b", random.nextInt(4) > 0, acknowledged);
+            } else if (random.nextInt(5) == 0) {
+                f.changeLeader();
+            }
+        }
+        for (int i = 0; i < 60 && acknowledged.size() < expected.size(); i++) {
+            f.pass(10_000);
+            take("a || b", true, acknowledged);
+        }
+        assertThat(acknowledged).isEqualTo(expected);
+        for (int queue = 0; queue < 3; queue++) {
+            assertThat(f.progress(queue).base()).isEqualTo(published[queue]);
+        }
+    }
+
+    private void take(String filter, boolean acknowledge, Set<String> acknowledged) {
+        Sink sink = f.call("client of " + filter, tagged(filter).setBatchSize(5));
+        if (!sink.answered()) {
+            sink.cancel();
+            f.loop.settle();
+            return;
+        }
+        List<String> ids = new ArrayList<>(sink.receiveCode() == Code.OK ? sink.ids() : List.of());
+        for (int i = 0; acknowledge && i < ids.size(); i++) {
+            assertThat(f.acked("g", sink.handle(i))).isEqualTo(Code.OK);
+            acknowledged.add(ids.get(i));
+        }
+    }
+}

@@ -1,0 +1,364 @@
+package io.argosy.broker.leader.consume;
+
+import static io.argosy.broker.leader.consume.ConsumingFixture.push;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.broker.leader.core.CallContext;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.FilterExpression;
+import io.argosy.proto.v2.FilterType;
+import io.argosy.proto.v2.ReceiveMessageRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The fast path, and retried requests: lost responses that are redelivered before the acknowledgement timeout. */
+class LostResponsesTest {
+
+    private final ConsumingFixture f = new ConsumingFixture();
+
+    @Test
+    void aResponseLostWithItsConnectionIsRedeliveredAfterThirtySeconds() {
+        f.publish(0, 3);
+        Sink lost = f.call("c1", push("g"));
+        assertThat(lost.ids()).hasSize(3);
+        f.connectionBreaks("c1");
+
+        f.pass(29_000);
+        Sink next = f.call("c1", push("g"));
+        assertThat(next.answered()).isFalse();
+        f.pass(2_000);
+
+        assertThat(next.ids()).hasSize(3);
+        assertThat(next.attempt(0)).isEqualTo(1);
+    }
+
+    /** The consumer may reconnect and poll long before the broker detects the end of the first connection. */
+    @Test
+    void laterPollsDoNotConfirmALease() {
+        f.publish(0, 3);
+        Sink lost = f.call("c1", push("g"));
+        f.publish(0, 1);
+        f.acked("g", f.call("c1", push("g")).handle(0));
+        f.pass(80_000);
+
+        f.connectionBreaks("c1");
+        f.pass(31_000);
+
+        assertThat(f.call("c2", push("g")).ids()).isEqualTo(lost.ids());
+    }
+
+    @Test
+    void aLostConnectionDoesNotShortenTheLeasesOfOtherConsumers() {
+        f.publish(0, 1);
+        f.call("c1", push("g"));
+
+        f.connectionBreaks("c2");
+        f.pass(60_000);
+
+        assertThat(f.call("c2", push("g")).answered()).isFalse();
+    }
+
+    @Test
+    void aLeaseOlderThanNinetySecondsSurvivesALostConnectionAndAFailover() {
+        f.publish(0, 3);
+        f.call("c1", push("g"));
+        f.pass(96_000);
+
+        f.connectionBreaks("c1");
+        f.restart();
+        f.pass(60_000);
+
+        assertThat(f.call("c2", push("g")).answered()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void alteringTheTopicDoesNotResetTheAgeOfALease(boolean consumerPollsAgain) {
+        f.publish(0, 3);
+        f.call("c1", push("g"));
+        f.pass(80_000);
+        f.alterTopic();
+        if (consumerPollsAgain) {
+            f.call("c1", push("g"));
+        }
+        f.pass(16_000);
+
+        f.restart();
+        f.pass(60_000);
+
+        assertThat(f.call("c2", push("g")).answered()).isFalse();
+    }
+
+    @Test
+    void aRecentLeaseIsStillShortenedAfterTheTopicWasAltered() {
+        f.publish(0, 3);
+        Sink lost = f.call("c1", push("g"));
+        f.alterTopic();
+        f.pass(60_000);
+
+        f.connectionBreaks("c1");
+        f.pass(31_000);
+
+        assertThat(f.call("c2", push("g")).ids()).isEqualTo(lost.ids());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 600})
+    void aResponseLostWithItsLeaderIsRedeliveredThirtySecondsAfterTheElection(int secondsWithoutLeader) {
+        f.publish(0, 1);
+        f.call("c1", push("g"));
+        f.pass(100);
+        f.endTermAndExpectThatNothingIsTaken();
+        f.pass(secondsWithoutLeader * 1_000L);
+
+        f.restart();
+        f.pass(29_000);
+        Sink next = f.call("c2", push("g"));
+        assertThat(next.answered()).isFalse();
+        f.pass(2_000);
+
+        assertThat(next.attempt(0)).isEqualTo(1);
+    }
+
+    @Test
+    void aConnectionThatEndedAtAFollowerLongAgoShortensNothingWhenThatReplicaLeads() {
+        f.publish(0, 1);
+        f.call("c1", push("g"));
+        f.pass(100);
+        f.endTermAndExpectThatNothingIsTaken();
+        f.connectionBreaks("c1");
+        f.pass(60_000);
+
+        f.changeLeader();
+
+        assertThat(f.call("c2", push("g")).answered()).isFalse();
+    }
+
+    @Test
+    void repeatedFailoversDoNotExtendAShortenedLease() {
+        f.publish(0, 1);
+        f.call("c1", push("g"));
+        f.connectionBreaks("c1");
+        for (int failovers = 0; failovers < 3; failovers++) {
+            f.pass(10_500);
+            f.restart();
+            f.acked("g", "opens the subscription");
+        }
+
+        assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-0");
+    }
+
+    @Test
+    void aRefusedMessageWaitsForItsTimeThoughTheConnectionBreaks() {
+        f.publish(0, 1);
+        Sink had = f.call("c1", push("g"));
+        f.change("g", had.handle(0), 3600);
+        f.connectionBreaks("c1");
+        f.pass(60_000);
+
+        assertThat(f.call("c2", push("g")).answered()).isFalse();
+    }
+
+    @Test
+    void whoHadThemAllTheSameMayAcknowledgeThem() {
+        f.publish(0, 1);
+        Sink had = f.call("c1", push("g"));
+        f.connectionBreaks("c1");
+        f.pass(20_000);
+
+        assertThat(f.acked("g", had.handle(0))).isEqualTo(Code.OK);
+    }
+
+    @Test
+    void theNextLeaderCountsNoAttemptForWhatWasInDoubtBefore() {
+        f.attemptsEnd = true;
+        f.publish(0, 1);
+        f.call("c1", push("g"));
+        f.connectionBreaks("c1");
+        f.pass(10_000);
+
+        f.restart();
+        f.call("c2", push("g"));
+        f.pass(22_000);
+
+        assertThat(f.call("c3", push("g")).attempt(0)).isEqualTo(1);
+    }
+
+    /** Though it looks like one that never arrived. */
+    @Test
+    void whatEndsEveryConsumerAtOnceLosesAnAttemptForEach() {
+        f.publish(0, 1);
+        assertThat(endsWithItsAnswer("c1").attempt(0)).isEqualTo(1);
+        assertThat(endsWithItsAnswer("c2").attempt(0)).isEqualTo(2);
+
+        assertThat(f.call("c3", push("g")).attempt(0)).isEqualTo(3);
+    }
+
+    /** Our own push consumer has several receives at a time, and repeats each until it is answered. */
+    @Test
+    void oneReceiveProvesNothingOfAnother() {
+        for (int second : new int[] {1, -1}) {
+            int first = Math.min(second, 0); // Of older clients all have the same number.
+            f.publish(0, 2);
+            Sink lost = f.call(ours(), receive(first, "a" + second).setBatchSize(1));
+            f.call(ours(), receive(second, "b" + second).setBatchSize(1));
+            f.call(ours(), receive(second, "c" + second).setBatchSize(1));
+            f.pass(5_000);
+
+            assertThat(f.call(ours(), receive(first, "a" + second)).ids()).isEqualTo(lost.ids());
+        }
+    }
+
+    /** Answers that wait for a quorum hold the memory, so that the next ones have room for few messages. */
+    @Test
+    void whatARepeatedAnswerHadNoRoomForComesAgain() {
+        f.publish(0, 4, ByteString.copyFrom(new byte[40_000]));
+        assertThat(f.call(ours(), receive(0, "a")).ids()).hasSize(4);
+        long mostBytes = (64 << 20) - 100_000;
+        assertThat(f.answerBytes.take(mostBytes)).isTrue();
+        Sink part = f.call(ours(), receive(0, "a"));
+        assertThat(part.ids()).hasSizeBetween(1, 3);
+        f.answerBytes.giveBack(mostBytes);
+        for (int i = 0; i < part.ids().size(); i++) {
+            f.acked("g", part.handle(i));
+        }
+
+        f.call(ours(), receive(0, "b"));
+        f.pass(29_500);
+        Sink rest = f.call("c2", push("g"));
+        f.pass(2_000);
+
+        assertThat(rest.ids()).hasSize(4 - part.ids().size()).doesNotContainAnyElementsOf(part.ids());
+    }
+
+    private CallContext ours() {
+        return new CallContext(
+                "c1", "JAVA", "0.1", "", "argosy-client/0.1 grpc-java", f.loop.nanoTime() + 30_000_000_000L);
+    }
+
+    private static ReceiveMessageRequest.Builder receive(int number, String attemptId) {
+        ReceiveMessageRequest.Builder request = push("g").setAttemptId(attemptId);
+        request.getMessageQueueBuilder().setId(number);
+        return request;
+    }
+
+    /**
+     * Clients in Node.js take no message of the largest size, and ask again with the same attempt id for as long as
+     * they get it.
+     */
+    @Test
+    void whatItsClientCannotTakeHoldsUpNothingAndFails() {
+        f.publish(0, 30);
+        Set<String> taken = new TreeSet<>();
+        int attempts = 0;
+        for (int answer = 0, asked = 0; answer < 100; answer++) {
+            Sink sink = f.call("c1", receive(0, "a" + asked).setBatchSize(10));
+            while (!sink.answered()) {
+                f.pass(1_000);
+            }
+            if (sink.receiveCode() != Code.OK) {
+                asked++;
+                continue;
+            }
+            if (sink.ids().contains("M0-3")) {
+                attempts = sink.attempt(sink.ids().indexOf("M0-3"));
+            } else {
+                asked++;
+                for (int i = 0; i < sink.ids().size(); i++) {
+                    taken.add(sink.ids().get(i));
+                    f.acked("g", sink.handle(i));
+                }
+            }
+            f.pass(1_000);
+        }
+
+        assertThat(taken).hasSize(29).doesNotContain("M0-3");
+        assertThat(attempts).isGreaterThan(2);
+    }
+
+    /** With filters each change wakes the receives that wait, also the one that has just given up the message. */
+    @Test
+    void whatItsClientCannotTakeFailsThoughNothingElseIsThere() {
+        f.publish(0, 1, "large");
+        List<Integer> attempts = new ArrayList<>();
+        for (int i = 0; i < 40; i++) {
+            Sink sink = f.call("c1", tagged("a0"));
+            while (!sink.answered()) {
+                f.pass(1_000);
+            }
+            if (sink.receiveCode() == Code.OK && sink.ids().contains("M0-0")) {
+                attempts.add(sink.attempt(0));
+            }
+            if (i == 20) {
+                f.publish(0, 1, "small");
+            }
+            f.pass(1_000);
+        }
+
+        assertThat(attempts).isSorted().contains(1, 2, 3, 4);
+        // Its next consumer gets it as soon as this one is gone.
+        f.connectionBreaks("c1");
+        f.clientGone("c1");
+        f.pass(60_000);
+        assertThat(f.call("c2", tagged("b0")).ids()).contains("M0-0");
+    }
+
+    private static ReceiveMessageRequest.Builder tagged(String attemptId) {
+        return receive(0, attemptId)
+                .setFilterExpression(
+                        FilterExpression.newBuilder().setType(FilterType.TAG).setExpression("large || small"));
+    }
+
+    /** On a slow line, say: each of them may be the one. */
+    @Test
+    void twoMessagesWhoseAnswerNeverArrivesGoToOthers() {
+        f.publish(0, 2);
+        for (int i = 0; i < 7; i++) {
+            f.call("c1", receive(0, "a0"));
+            f.pass(1_000);
+        }
+        f.pass(20_000);
+
+        Sink other = f.call("c2", receive(0, "b0"));
+        assertThat(other.ids()).isNotEmpty();
+        assertThat(other.attempt(0)).isEqualTo(1);
+    }
+
+    @Test
+    void whatAConsumerHasRefusedIsNotToBlameForItsEnd() {
+        f.publish(0, 2);
+        Sink had = f.call("c", push("g"));
+        f.change("g", had.handle(0), 3600);
+        f.clientGone("c");
+        f.pass(2_000);
+        Sink next = f.call("c2", push("g"));
+
+        assertThat(next.ids()).containsExactly("M0-1");
+        assertThat(next.attempt(0)).isEqualTo(2);
+    }
+
+    @Test
+    void whatEndsWithSeveralOthersIsExcusedOnce() {
+        f.publish(0, 2);
+        endsWithItsAnswer("c1");
+        Sink next = f.call("c2", push("g"));
+
+        assertThat(next.ids()).hasSize(2);
+        assertThat(next.attempt(0)).isEqualTo(1);
+    }
+
+    private Sink endsWithItsAnswer(String client) {
+        Sink had = f.call(client, push("g"));
+        f.connectionBreaks(client);
+        f.clientGone(client);
+        f.pass(2_000);
+        return had;
+    }
+}

@@ -1,0 +1,343 @@
+package io.argosy.broker.leader.consume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.TopicPermission;
+import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.command.WhenFull;
+import io.argosy.proto.v2.AckMessageEntry;
+import io.argosy.proto.v2.AckMessageRequest;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SendMessageResponse;
+import io.argosy.proto.v2.SystemProperties;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Messages of a message group come one after the other, with every leader and after every failure. */
+class MessageOrderTest extends ConsumersOfAGroup {
+
+    private final Map<String, Integer> sent = new HashMap<>();
+
+    private void createTopic(int queues) {
+        leader.commit(new CreateTopic(1, "orders", queues, Duration.ofDays(3), WhenFull.DELETE_OLDEST, TopicType.FIFO));
+    }
+
+    private void alter(int queues, TopicType type, TopicPermission permission) {
+        leader.commit(new ConfigureTopic(
+                1,
+                "orders",
+                new TopicSettings(
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of(type),
+                        Optional.of(permission),
+                        queues == 0 ? OptionalInt.empty() : OptionalInt.of(queues),
+                        OptionalInt.empty())));
+        loop.settle();
+    }
+
+    /** The body says the group and the number of the message in it. */
+    private SendMessageResponse send(String group) {
+        int number = sent.merge(group, 1, Integer::sum);
+        SystemProperties.Builder system = SystemProperties.newBuilder()
+                .setMessageId(group + number)
+                .setMessageType(group.isEmpty() ? MessageType.NORMAL : MessageType.FIFO);
+        if (!group.isEmpty()) {
+            system.setMessageGroup(group);
+        }
+        SendMessageResponse response = leader.send(SendMessageRequest.newBuilder()
+                .addMessages(Message.newBuilder()
+                        .setTopic(Resource.newBuilder().setName("orders"))
+                        .setSystemProperties(system)
+                        .setBody(ByteString.copyFromUtf8(group + number)))
+                .build());
+        loop.settle();
+        return response;
+    }
+
+    private void send(String group, int count) {
+        for (int i = 0; i < count; i++) {
+            assertThat(send(group).getStatus().getCode()).isEqualTo(Code.OK);
+        }
+    }
+
+    private static List<String> bodies(Sink sink) {
+        return sink.messages().stream()
+                .map(message -> message.getBody().toStringUtf8())
+                .toList();
+    }
+
+    @Test
+    void afterALateAcknowledgementTheMessageGroupWaitsForTheSecondConsumerUnderEveryLeader() {
+        createTopic(1);
+        ackTimeout(600);
+        send("a", 2);
+        Message first = receive(true).messages().get(0);
+        pass(601);
+        Sink redelivered = receive(true);
+        assertThat(bodies(redelivered)).containsExactly("a1");
+
+        assertThat(acknowledge(first)).isEqualTo(Code.OK);
+        failOver();
+        Sink next = receive(true);
+        assertThat(next.answered()).isFalse();
+
+        assertThat(acknowledge(redelivered.messages().get(0))).isEqualTo(Code.OK);
+        assertThat(bodies(next)).containsExactly("a2");
+    }
+
+    @Test
+    void aLateAcknowledgementBeforeRedeliveryReleasesTheMessageGroup() {
+        createTopic(1);
+        ackTimeout(30);
+        send("a", 2);
+        Message first = receive(true).messages().get(0);
+        pass(31);
+
+        assertThat(acknowledge(first)).isEqualTo(Code.OK);
+
+        assertThat(bodies(receive(true))).containsExactly("a2");
+    }
+
+    @Test
+    void aLateAcknowledgementIsRejectedAfterTheGroupWasDeleted() {
+        createTopic(1);
+        ackTimeout(30);
+        send("a", 1);
+        Message first = receive(true).messages().get(0);
+        pass(31);
+        consuming.deleteGroup("g", outcome -> {});
+        loop.settle();
+
+        assertThat(acknowledge(first)).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(bodies(receive(true))).containsExactly("a1");
+    }
+
+    private Code ack(Message message) {
+        Sink sink = new Sink();
+        consuming
+                .ackMessage()
+                .handle(
+                        client("grpc-java"),
+                        AckMessageRequest.newBuilder()
+                                .setGroup(Resource.newBuilder().setName("g"))
+                                .setTopic(Resource.newBuilder().setName("orders"))
+                                .addEntries(AckMessageEntry.newBuilder()
+                                        .setMessageId("m")
+                                        .setReceiptHandle(
+                                                message.getSystemProperties().getReceiptHandle()))
+                                .build()
+                                .toByteString(),
+                        sink);
+        loop.settle();
+        return sink.ackResponse().getStatus().getCode();
+    }
+
+    /** It may work on all of them at the same time. */
+    @Test
+    void aPushConsumerGetsOneMessageOfEachGroup() {
+        createTopic(1);
+        send("a", 2);
+        send("b", 1);
+        send("a", 1);
+
+        Sink first = receive(true);
+        Sink second = receive(true);
+
+        assertThat(bodies(first)).containsExactly("a1", "b1");
+        assertThat(second.answered()).isFalse();
+        assertThat(ack(first.messages().get(0))).isEqualTo(Code.OK);
+        assertThat(bodies(second)).containsExactly("a2");
+    }
+
+    @Test
+    void aMessageThatFailsHoldsUpItsGroupAlone() {
+        attempts(2, 60);
+        createTopic(1);
+        send("a", 1);
+        Message failing = receive(true).messages().get(0);
+        send("a", 1);
+        send("b", 1);
+        assertThat(refuse(failing, 1, "grpc-java")).isEqualTo(Code.OK);
+
+        assertThat(bodies(receive(true))).containsExactly("b1");
+        pass(30);
+        assertThat(receive(true).answered()).isFalse();
+        pass(31);
+        Sink again = receive(true);
+        assertThat(bodies(again)).containsExactly("a1");
+
+        refuse(again.messages().get(0), 1, "grpc-java");
+        pass(1);
+        assertThat(letters()).hasSize(1);
+        assertThat(ack(receive(true).messages().get(0))).isEqualTo(Code.OK);
+        assertThat(lag()).isEqualTo(1);
+    }
+
+    /** Who has what is in the log before anybody gets it. */
+    @Test
+    void aNewLeaderGivesNobodyWhatFollowsAMessageThatSomebodyHas() {
+        createTopic(2);
+        send("a", 1);
+        Message had = receive(true).messages().get(0);
+        send("a", 1);
+
+        failOver();
+        Sink other = receive(true);
+        assertThat(other.answered()).isFalse();
+        assertThat(ack(had)).isEqualTo(Code.OK);
+
+        assertThat(bodies(other)).containsExactly("a2");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aMessageGroupContinuesAfterRetentionDeletedItsMessageInFlight(int attempts) {
+        createTopic(1);
+        attempts(attempts, 1);
+        send("a", 1);
+        long upToIndex = leader.raft.entries().size();
+        send("a", 1);
+        Message first = receive(true).messages().get(0);
+        leader.commit(new TrimLog(loop.millis(), upToIndex));
+        assertThat(leader.queues.minOffset(1, 0)).isEqualTo(1);
+        Sink next = receive(true);
+        assertThat(next.answered()).isFalse();
+
+        assertThat(refuse(first, 1, "grpc-java")).isEqualTo(Code.OK);
+        pass(3);
+
+        assertThat(bodies(next)).containsExactly("a2");
+    }
+
+    @Test
+    void groupsStayInTheirQueuesWhenQueuesAreAdded() {
+        createTopic(2);
+        for (int i = 0; i < 20; i++) {
+            send("group" + i, 1);
+        }
+        long[] before = new long[2];
+        for (int queueId = 0; queueId < 2; queueId++) {
+            before[queueId] = leader.queues.maxOffset(1, queueId);
+        }
+        Sink waiting = receive(false);
+        alter(8, TopicType.FIFO, TopicPermission.READ_WRITE);
+        assertThat(waiting.messages()).isNotEmpty();
+        for (int i = 0; i < 20; i++) {
+            send("group" + i, 1);
+        }
+
+        assertThat(leader.topics.topic("orders").orElseThrow().queueCount()).isEqualTo(8);
+        for (int queueId = 0; queueId < 2; queueId++) {
+            assertThat(leader.queues.maxOffset(1, queueId)).isEqualTo(2 * before[queueId]);
+        }
+        failOver();
+        assertThat(leader.topics.topic("orders").orElseThrow().groupQueues()).isEqualTo(2);
+        assertThat(leader.queues.maxOffset(1, 7)).isZero();
+    }
+
+    @Test
+    void messagesGoWhereTheirTypeBelongs() {
+        createTopic(1);
+        assertThat(send("").getStatus().getCode()).isEqualTo(Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE);
+        alter(0, TopicType.NORMAL, TopicPermission.READ_WRITE);
+        assertThat(send("a").getStatus().getCode()).isEqualTo(Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE);
+        assertThat(send("").getStatus().getCode()).isEqualTo(Code.OK);
+        alter(0, TopicType.NORMAL, TopicPermission.READ);
+        assertThat(send("").getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
+        assertThat(bodies(receive(false))).hasSize(1);
+        alter(0, TopicType.NORMAL, TopicPermission.WRITE);
+        assertThat(receive(false).receiveCode()).isEqualTo(Code.FORBIDDEN);
+    }
+
+    /** Four of sixteen, others with each commit; all in the long run. */
+    static IntStream seeds() {
+        long quarter = Math.floorMod(Long.getLong("argosy.firstSeed", 1), 4);
+        return IntStream.rangeClosed(1, 16).filter(seed -> Boolean.getBoolean("argosy.long") || seed % 4 == quarter);
+    }
+
+    /** Consumers that work, fail, die and come back; messages all the while; leaders that die. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void nothingOvertakes(int seed) {
+        Random random = new Random(seed);
+        createTopic(1 + random.nextInt(3));
+        attempts(1000, 3);
+        List<List<Message>> inHands = new ArrayList<>();
+        List<Sink> waiting = new ArrayList<>();
+        Map<String, Integer> done = new HashMap<>();
+        for (int step = 0; step < 600 || done.values().stream().mapToInt(n -> n).sum() < total(); step++) {
+            assertThat(step).isLessThan(6000);
+            int dice = random.nextInt(100);
+            if (dice < 25 && step < 600) {
+                send("g" + random.nextInt(6), 1 + random.nextInt(3));
+            } else if (dice < 50) {
+                waiting.add(receive(random.nextBoolean()));
+            } else if (dice < 92 && !inHands.isEmpty()) {
+                work(inHands.get(random.nextInt(inHands.size())), random, done);
+            } else if (dice < 97) {
+                pass(1 + random.nextInt(12));
+            } else if (step < 600) {
+                waiting.clear();
+                failOver();
+            }
+            for (Sink sink : List.copyOf(waiting)) {
+                if (sink.completed && sink.receiveCode() == Code.OK) {
+                    inHands.add(new ArrayList<>(sink.messages()));
+                }
+                if (sink.answered()) {
+                    waiting.remove(sink);
+                }
+            }
+            inHands.removeIf(List::isEmpty);
+        }
+        assertThat(done).isEqualTo(sent);
+    }
+
+    private int total() {
+        return sent.values().stream().mapToInt(n -> n).sum();
+    }
+
+    /** The next message of an answer; who finds that it took too long leaves the rest. */
+    private void work(List<Message> answer, Random random, Map<String, Integer> done) {
+        Message next = answer.get(0);
+        if (random.nextInt(12) == 0) {
+            answer.forEach(message -> refuse(message, 3, "grpc-java"));
+            answer.clear();
+            return;
+        }
+        if (ack(next) != Code.OK) {
+            answer.clear();
+            return;
+        }
+        answer.remove(0);
+        String body = next.getBody().toStringUtf8();
+        String group = next.getSystemProperties().getMessageGroup();
+        int number = Integer.parseInt(body.substring(group.length()));
+        int before = done.getOrDefault(group, 0);
+        // Acknowledged again is fine: its answer was lost with a leader.
+        assertThat(number).as(body).isBetween(1, before + 1);
+        done.put(group, Math.max(before, number));
+    }
+}

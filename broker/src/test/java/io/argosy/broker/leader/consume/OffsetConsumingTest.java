@@ -1,0 +1,324 @@
+package io.argosy.broker.leader.consume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Duration;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.UnknownFieldSet;
+import io.argosy.broker.leader.consume.Consuming.Move;
+import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.broker.leader.core.LeaderCall;
+import io.argosy.broker.state.command.ConfigureGroup;
+import io.argosy.broker.state.command.GroupSettings;
+import io.argosy.broker.state.command.GroupSettings.Pause;
+import io.argosy.broker.state.command.GroupSettings.Start;
+import io.argosy.broker.state.group.GroupViews.QueueView;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.GetOffsetRequest;
+import io.argosy.proto.v2.GetOffsetResponse;
+import io.argosy.proto.v2.PullMessageRequest;
+import io.argosy.proto.v2.PullMessageResponse;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.UpdateOffsetRequest;
+import io.argosy.proto.v2.UpdateOffsetResponse;
+import io.argosy.wire.protocol.ClientMethod;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Where pull and remoting consumers start and continue after an operator has changed their group or topic. */
+class OffsetConsumingTest {
+
+    private static final Resource GROUP = Resource.newBuilder().setName("g").build();
+
+    enum Protocol {
+        PULL(UnknownFieldSet.getDefaultInstance()),
+        REMOTING(UnknownFieldSet.newBuilder()
+                .addField(1000, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
+                .build());
+
+        private final ByteString marker;
+
+        Protocol(UnknownFieldSet fields) {
+            marker = fields.toByteString();
+        }
+    }
+
+    private final ConsumingFixture leader = new ConsumingFixture();
+
+    private Sink call(Protocol protocol, LeaderCall handler, ClientMethod method, MessageLite request) {
+        Sink sink = new Sink(method, ByteString.EMPTY);
+        handler.handle(leader.client("c"), request.toByteString().concat(protocol.marker), sink);
+        leader.loop.settle();
+        return sink;
+    }
+
+    private Sink pull(Protocol protocol, long offset) {
+        return call(
+                protocol,
+                leader.consuming.pullMessage(),
+                ClientMethod.PULL_MESSAGE,
+                PullMessageRequest.newBuilder()
+                        .setGroup(GROUP)
+                        .setMessageQueue(ConsumingFixture.queue(0))
+                        .setOffset(offset)
+                        .setBatchSize(10)
+                        .setLongPollingTimeout(Duration.newBuilder().setSeconds(5))
+                        .build());
+    }
+
+    private static long nextOffset(Sink pull) {
+        return pull.pullResponses().stream()
+                .filter(PullMessageResponse::hasNextOffset)
+                .findFirst()
+                .orElseThrow()
+                .getNextOffset();
+    }
+
+    private void commit(Protocol protocol, int queueId, long offset) {
+        Sink sink = call(
+                protocol,
+                leader.consuming.updateOffset(),
+                ClientMethod.UPDATE_OFFSET,
+                UpdateOffsetRequest.newBuilder()
+                        .setGroup(GROUP)
+                        .setMessageQueue(ConsumingFixture.queue(queueId))
+                        .setOffset(offset)
+                        .build());
+        assertThat(Sink.parse(UpdateOffsetResponse.parser(), sink.responses.get(0))
+                        .getStatus()
+                        .getCode())
+                .isEqualTo(Code.OK);
+    }
+
+    private OptionalLong committed(Protocol protocol, int queueId) {
+        Sink sink = call(
+                protocol,
+                leader.consuming.getOffset(),
+                ClientMethod.GET_OFFSET,
+                GetOffsetRequest.newBuilder()
+                        .setGroup(GROUP)
+                        .setMessageQueue(ConsumingFixture.queue(queueId))
+                        .build());
+        GetOffsetResponse response = Sink.parse(GetOffsetResponse.parser(), sink.responses.get(0));
+        assertThat(response.getStatus().getCode()).isIn(Code.OK, Code.OFFSET_NOT_FOUND);
+        return response.getStatus().getCode() == Code.OK ? OptionalLong.of(response.getOffset()) : OptionalLong.empty();
+    }
+
+    private void configure(Optional<Start> start, Optional<Pause> pause) {
+        GroupSettings settings = new GroupSettings(Optional.empty(), Optional.empty(), start, pause);
+        leader.consuming
+                .parts()
+                .proposals()
+                .propose(
+                        new ConfigureGroup(leader.loop.millis(), "g", settings),
+                        outcome -> assertThat(outcome.isDone()).isTrue());
+        leader.loop.settle();
+    }
+
+    private void startAt(Start start) {
+        configure(Optional.of(start), Optional.empty());
+    }
+
+    /** The consumer has read 4 messages of a deleted topic. */
+    private void recreateWhileReading(Protocol protocol, int newMessages) {
+        leader.publish(0, 4);
+        assertThat(nextOffset(pull(protocol, 0))).isEqualTo(4);
+        leader.recreateTopic();
+        leader.publish(0, newMessages);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void anOffsetOfADeletedTopicLeadsToTheFirstMessageOfTheNewOne(Protocol protocol) {
+        recreateWhileReading(protocol, 6);
+
+        Sink stale = pull(protocol, 4);
+
+        assertThat(stale.pullStatus().getCode())
+                .isEqualTo(protocol == Protocol.REMOTING ? Code.OFFSET_NOT_FOUND : Code.PRECONDITION_FAILED);
+        assertThat(nextOffset(stale)).isZero();
+        assertThat(nextOffset(pull(protocol, 4))).as("after a lost response").isZero();
+        assertThat(nextOffset(pull(protocol, 0))).isEqualTo(6);
+        assertThat(pull(protocol, 4).pullStatus().getCode()).isEqualTo(Code.OK);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void anOffsetBeyondTheEndOfTheNewTopicAlsoLeadsToItsFirstMessage(Protocol protocol) {
+        recreateWhileReading(protocol, 2);
+
+        assertThat(nextOffset(pull(protocol, 4))).isZero();
+    }
+
+    @Test
+    void aConsumerThatChoosesAnotherOffsetInTheNewTopicKeepsIt() {
+        recreateWhileReading(Protocol.PULL, 6);
+
+        assertThat(pull(Protocol.PULL, 5).pullStatus().getCode()).isEqualTo(Code.OK);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aCommitForTheDeletedTopicSkipsNothingEvenInAGroupThatStartsAtTheEnd(Protocol protocol) {
+        startAt(Start.LATEST);
+        recreateWhileReading(protocol, 6);
+
+        commit(protocol, 0, 4);
+
+        assertThat(committed(protocol, 0)).hasValue(0);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aCommitThatTrailsTheLastReadOfTheDeletedTopicSkipsNothing(Protocol protocol) {
+        leader.publish(0, 4);
+        pull(protocol, 3);
+        leader.recreateTopic();
+        leader.publish(0, 6);
+
+        commit(protocol, 0, 2);
+
+        assertThat(committed(protocol, 0)).hasValue(0);
+    }
+
+    @Test
+    void theSecondMemberOfAnOldGroupThatAddsATopicChoosesItsOwnStart() {
+        configure(Optional.empty(), Optional.empty());
+        leader.firstStoredMillis = leader.loop.millis() + 1000;
+        for (int queueId : new int[] {0, 2}) {
+            leader.publish(queueId, 5);
+            leader.trim(queueId, 3);
+        }
+        leader.pass(2000);
+        assertThat(committed(Protocol.REMOTING, 0)).isEmpty();
+        commit(Protocol.REMOTING, 0, 5);
+
+        assertThat(committed(Protocol.REMOTING, 2)).isEmpty();
+    }
+
+    @Test
+    void aRemotingConsumerCannotRepeatItsOldCommitBeforeItHasReadAsFar() {
+        recreateWhileReading(Protocol.REMOTING, 2);
+        pull(Protocol.REMOTING, 0);
+        commit(Protocol.REMOTING, 0, 1);
+
+        commit(Protocol.REMOTING, 0, 4);
+
+        assertThat(committed(Protocol.PULL, 0)).hasValue(1);
+        leader.publish(0, 3);
+        pull(Protocol.REMOTING, 2);
+        commit(Protocol.REMOTING, 0, 4);
+        assertThat(committed(Protocol.PULL, 0)).hasValue(4);
+    }
+
+    @Test
+    void aRemotingGroupStartsAtTheOldestMessageOfAnAddedQueue() {
+        commit(Protocol.REMOTING, 0, 0);
+        leader.firstStoredMillis = leader.loop.millis() + 1000;
+        leader.publish(2, 5);
+        leader.trim(2, 3);
+
+        assertThat(committed(Protocol.REMOTING, 2)).hasValue(3);
+    }
+
+    @Test
+    void theClientDecidesInAQueueWithMessagesOlderThanTheGroupUnlessTheOperatorHasDecided() {
+        leader.firstStoredMillis = leader.loop.millis() - 1000;
+        leader.publish(2, 5);
+        leader.trim(2, 3);
+        commit(Protocol.REMOTING, 0, 0);
+        assertThat(committed(Protocol.REMOTING, 2)).isEmpty();
+
+        startAt(Start.EARLIEST);
+
+        assertThat(committed(Protocol.REMOTING, 2)).hasValue(3);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aGroupThatStartsAtTheEndDoesSoOnceInAllQueues(Protocol protocol) {
+        leader.publish(0, 4);
+        leader.publish(1, 2);
+        startAt(Start.LATEST);
+
+        assertThat(committed(protocol, 0)).hasValue(4);
+
+        leader.publish(1, 2);
+        leader.restart();
+        assertThat(committed(protocol, 1)).hasValue(2);
+    }
+
+    @Test
+    void aGroupThatStartsAtTheEndGetsAllMessagesOfATopicThatItWaitedFor() {
+        startAt(Start.LATEST);
+        leader.deleteTopic();
+        leader.consuming.subscribed("g", "topic");
+        leader.createTopic();
+        leader.publish(0, 1);
+
+        assertThat(committed(Protocol.PULL, 0)).hasValue(0);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aSeekBeforeTheFirstReadSetsTheStart(Protocol protocol) {
+        leader.publish(0, 4);
+        startAt(Start.EARLIEST);
+
+        leader.consuming.seek("g", ConsumingFixture.TOPIC_ID, Move.SEEK, Map.of(0, 3L), outcome -> {});
+        leader.loop.settle();
+
+        assertThat(committed(protocol, 0)).hasValue(3);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PULL, SEEK", "PULL, SKIP", "REMOTING, SEEK", "REMOTING, SKIP"})
+    void theLagFollowsTheCommitsAfterAResetBeforeTheFirstRead(Protocol protocol, Move move) {
+        leader.publish(0, 4);
+        leader.consuming.seek("g", ConsumingFixture.TOPIC_ID, move, Map.of(0, 1L), outcome -> {});
+        leader.loop.settle();
+        assertThat(lag()).isEqualTo(3);
+
+        commit(protocol, 0, 3);
+
+        assertThat(lag()).isEqualTo(1);
+    }
+
+    @Test
+    void theLagFollowsTheCommitsOfPullConsumersThatReplacedSimpleConsumers() {
+        leader.publish(0, 1);
+        String handle = leader.call("simple", ConsumingFixture.receive("g")).handle(0);
+        leader.publish(0, 3);
+        commit(Protocol.PULL, 0, 3);
+        assertThat(lag()).as("while a message is in flight").isEqualTo(4);
+
+        assertThat(leader.acked("g", handle)).isEqualTo(Code.OK);
+
+        assertThat(lag()).isEqualTo(1);
+    }
+
+    private long lag() {
+        return leader.applied.group("g").orElseThrow().queues().stream()
+                .mapToLong(QueueView::lag)
+                .sum();
+    }
+
+    @Test
+    void aPausedPullConsumerGetsNoMessageAndNoError() {
+        leader.publish(0, 4);
+        configure(Optional.empty(), Optional.of(new Pause(leader.loop.millis() + 2000, "")));
+
+        Sink paused = pull(Protocol.PULL, 0);
+        leader.pass(2000);
+
+        assertThat(paused.pullStatus().getCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
+        assertThat(nextOffset(paused)).isZero();
+        assertThat(nextOffset(pull(Protocol.PULL, 0))).isEqualTo(4);
+    }
+}

@@ -1,0 +1,231 @@
+package io.argosy.broker.leader.consume;
+
+import static io.argosy.broker.leader.consume.ConsumingFixture.TOPIC_ID;
+import static io.argosy.broker.leader.consume.ConsumingFixture.push;
+import static io.argosy.broker.leader.consume.ConsumingFixture.receive;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.leader.consume.Consuming.Move;
+import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.ReceiveMessageRequest;
+import io.argosy.wire.protocol.LeaseRenewal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** The bounds of push leases, which hold although no connection ends and the consumer keeps polling. */
+class PushLeasesTest {
+
+    private static final long DEFAULT_TIMEOUT_MILLIS = Duration.ofMinutes(15).toMillis();
+
+    private final ConsumingFixture f = new ConsumingFixture();
+
+    private static ReceiveMessageRequest.Builder renewing() {
+        return LeaseRenewal.announce(push("g"));
+    }
+
+    private Sink deliverOne(ReceiveMessageRequest.Builder request) {
+        f.publish(0, 1);
+        return f.call("c1", request);
+    }
+
+    /** Asserts that another consumer gets the message after that time, and not a second earlier. */
+    private Sink assertRedeliveredAfter(long millis) {
+        f.pass(millis - 1_000);
+        Sink next = f.call("c2", push("g"));
+        assertThat(next.answered()).as("redelivered early").isFalse();
+        f.pass(1_100);
+        assertThat(next.ids()).containsExactly("M0-0");
+        return next;
+    }
+
+    @Test
+    void aLostResponseIsRedeliveredAtTheAcknowledgementTimeout() {
+        deliverOne(push("g"));
+        f.acked("g", deliverOne(push("g")).handle(0));
+
+        assertThat(assertRedeliveredAfter(DEFAULT_TIMEOUT_MILLIS).attempt(0)).isEqualTo(1);
+    }
+
+    @Test
+    void aLostResponseToARenewingConsumerIsRedeliveredAfterThirtySeconds() {
+        deliverOne(renewing());
+        f.acked("g", deliverOne(renewing()).handle(0));
+
+        assertThat(assertRedeliveredAfter(30_000).attempt(0)).isEqualTo(1);
+    }
+
+    @Test
+    void aGroupFromBeforeTheFeatureKeepsThreeHoursAndANewOneDoesNot() {
+        f.ackTimeouts = false;
+        f.call("c1", push("g")).cancel();
+        f.pass(100);
+        f.ackTimeouts = true;
+        f.call("c1", push("new")).cancel();
+        f.pass(100);
+        f.restart();
+
+        deliverOne(push("g"));
+
+        assertThat(f.applied.ackTimeout("new", false)).isEqualTo(Duration.ofMinutes(15));
+        assertThat(f.applied.ackTimeout("new", true)).isEqualTo(Duration.ofHours(3));
+        assertRedeliveredAfter(Duration.ofHours(3).toMillis());
+    }
+
+    /** The next leader may be a replica that cannot renew. */
+    @Test
+    void belowTheFeatureLevelARenewingConsumerGetsALongLease() {
+        f.ackTimeouts = false;
+        Sink got = deliverOne(renewing());
+
+        assertThat(f.renew("c1", got.handle(0)).getStatus().getCode()).isEqualTo(Code.UNSUPPORTED);
+        assertRedeliveredAfter(Duration.ofHours(3).toMillis());
+    }
+
+    @Test
+    void aLeaseLastsUntilThirtySecondsAfterItsLastRenewal() {
+        Sink got = deliverOne(renewing());
+        for (int renewals = 0; renewals < 20; renewals++) {
+            f.pass(10_000);
+            f.connectionBreaks("c1");
+            assertThat(f.renew("c1", got.handle(0)).getEndedList()).isEmpty();
+        }
+
+        assertRedeliveredAfter(30_000);
+    }
+
+    @Test
+    void aNewLeaderGivesARenewingConsumerThirtySeconds() {
+        Sink got = deliverOne(renewing());
+        f.renew("c1", got.handle(0));
+        f.endTermAndExpectThatNothingIsTaken();
+        f.pass(120_000);
+
+        f.restart();
+
+        assertRedeliveredAfter(30_000);
+    }
+
+    @Test
+    void aRenewalRestoresALeaseThatNeverReachedTheLog() {
+        f.call("c1", renewing()).cancel();
+        f.pass(100);
+        Sink got = deliverOne(renewing());
+        f.restart();
+        assertThat(f.applied.copyOf("g", TOPIC_ID).values())
+                .allMatch(queue -> queue.leases().isEmpty());
+
+        assertThat(f.renew("c1", got.handle(0)).getEndedList()).isEmpty();
+
+        assertRedeliveredAfter(30_000);
+    }
+
+    @Test
+    void aRenewalNamesTheLeasesThatHaveEndedAndDoesNotReviveThem() {
+        f.publish(0, 4);
+        Sink got = f.call("c1", renewing());
+        f.pass(20_000);
+        f.renew("c1", got.handle(1), got.handle(2), got.handle(3));
+        f.acked("g", got.handle(1));
+        f.change("g", got.handle(2), 12);
+        f.pass(11_000);
+        assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-0");
+
+        List<Integer> ended = f.renew("c1", got.handle(0), got.handle(1), got.handle(2), got.handle(3), "no handle")
+                .getEndedList();
+        f.pass(2_000);
+
+        assertThat(ended).containsExactly(0, 1, 2, 4);
+        assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-2");
+    }
+
+    @Test
+    void aSimpleConsumersLeaseCannotBeRenewed() {
+        Sink got = deliverOne(receive("g"));
+
+        assertThat(f.renew("c1", got.handle(0)).getEndedList()).containsExactly(0);
+        assertRedeliveredAfter(10_000);
+    }
+
+    @Test
+    void aRenewalWithoutHandlesOrWithTooManyIsRejected() {
+        String[] tooMany =
+                Collections.nCopies(LeaseRenewal.HANDLES_MAX + 1, "h").toArray(String[]::new);
+
+        assertThat(f.renew("c1").getStatus().getCode()).isEqualTo(Code.BAD_REQUEST);
+        assertThat(f.renew("c1", tooMany).getStatus().getCode()).isEqualTo(Code.BAD_REQUEST);
+    }
+
+    @Test
+    void timeThatATestSkipsDoesNotEndARenewableLease() {
+        deliverOne(renewing());
+        Duration skipped = Duration.ofHours(2);
+
+        var unused = f.consuming.pass(skipped, () -> f.loop.setClockForward(skipped));
+
+        assertRedeliveredAfter(30_000);
+    }
+
+    @Test
+    void expiriesCountAsAttemptsFromTheFifthOn() {
+        f.publish(0, 1);
+        List<Integer> attempts = new ArrayList<>();
+        for (int deliveries = 0; deliveries < 7; deliveries++) {
+            attempts.add(f.call("c1", renewing()).attempt(0));
+            f.pass(31_000);
+        }
+
+        assertThat(attempts).containsExactly(1, 1, 1, 1, 1, 2, 3);
+    }
+
+    @Test
+    void aLateAcknowledgementIsAcceptedEvenAfterRedelivery() {
+        Sink first = deliverOne(push("g"));
+        Sink second = assertRedeliveredAfter(DEFAULT_TIMEOUT_MILLIS);
+
+        assertThat(f.acked("g", first.handle(0))).isEqualTo(Code.OK);
+
+        assertThat(f.progress(0).isAcked(0)).isTrue();
+        assertThat(f.acked("g", first.handle(0))).as("a retry").isEqualTo(Code.OK);
+        assertThat(f.acked("g", second.handle(0))).isEqualTo(Code.OK);
+    }
+
+    @Test
+    void aLateAcknowledgementPreventsARedeliveryThatHasNotHappenedYet() {
+        Sink got = deliverOne(renewing());
+        f.pass(60_000);
+
+        assertThat(f.acked("g", got.handle(0))).isEqualTo(Code.OK);
+
+        assertThat(f.call("c2", push("g")).answered()).isFalse();
+    }
+
+    @Test
+    void aLateAcknowledgementIsRejectedAfterAReset() {
+        Sink got = deliverOne(renewing());
+        f.pass(60_000);
+        f.consuming.seek("g", TOPIC_ID, Move.SEEK, Map.of(0, 0L), outcome -> {});
+        f.loop.settle();
+
+        assertThat(f.acked("g", got.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-0");
+    }
+
+    @Test
+    void aLateNegativeAcknowledgementAndASimpleConsumersLateAcknowledgementAreRejected() {
+        Sink pushed = deliverOne(renewing());
+        Sink simple = deliverOne(receive("g"));
+        f.pass(60_000);
+
+        assertThat(f.change("g", pushed.handle(0), 600)
+                        .changeResponse()
+                        .getStatus()
+                        .getCode())
+                .isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(f.acked("g", simple.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+    }
+}

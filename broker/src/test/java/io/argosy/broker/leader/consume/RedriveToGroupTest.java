@@ -1,0 +1,214 @@
+package io.argosy.broker.leader.consume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.broker.leader.deadletter.DeadLetterCalls.Burial;
+import io.argosy.broker.leader.deadletter.DeadLetterCalls.Buried;
+import io.argosy.broker.leader.deadletter.DeadLetterCalls.RedriveOptions;
+import io.argosy.broker.leader.deadletter.DeadLetterCalls.Redriven;
+import io.argosy.broker.leader.deadletter.DeadLetterCalls.Refusing;
+import io.argosy.broker.state.command.ConfigureGroup;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.GroupSettings;
+import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.command.WhenFull;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.filter.Filter;
+import io.argosy.proto.v2.AckMessageEntry;
+import io.argosy.proto.v2.AckMessageRequest;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.FilterExpression;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageQueue;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.PullMessageRequest;
+import io.argosy.proto.v2.PullMessageResponse;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.protocol.ClientMethod;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Consumer group "g" fails and is the target of the redrive; consumer group "mail" must not see the copies. */
+final class RedriveToGroupTest extends ConsumersOfAGroup {
+
+    private TopicType type = TopicType.NORMAL;
+
+    /** Leaves the queue as: a, b, a (only for g), b (only for g). */
+    private void redriveTwo(TopicType topicType) {
+        type = topicType;
+        filters = Optional.of(Set.of());
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), WhenFull.DELETE_OLDEST, type));
+        send("a");
+        send("b");
+        attempts(1);
+        assertThat(receive(false).messages()).hasSize(2);
+        pass(11);
+        assertThat(letters()).hasSize(2);
+
+        List<Redriven> results = new ArrayList<>();
+        consuming.redrive("g", Filter.ALL, 100, new RedriveOptions(true, Refusing.NONE), results::add);
+        loop.settle();
+        assertThat(results).containsExactly(new Redriven(true, 2, ""));
+    }
+
+    private void send(String id) {
+        SystemProperties.Builder properties =
+                SystemProperties.newBuilder().setMessageId(id).setTag("paid");
+        if (type == TopicType.FIFO) {
+            properties.setMessageType(MessageType.FIFO).setMessageGroup("order-42");
+        }
+        leader.send(SendMessageRequest.newBuilder()
+                .addMessages(Message.newBuilder()
+                        .setTopic(named("orders"))
+                        .setSystemProperties(properties)
+                        .setBody(ByteString.copyFromUtf8(id)))
+                .build());
+        loop.settle();
+    }
+
+    private static Resource named(String name) {
+        return Resource.newBuilder().setName(name).build();
+    }
+
+    private Sink receive(String group, boolean push, String tags) {
+        Sink sink = new Sink();
+        var request = push ? ConsumingFixture.push(group) : ConsumingFixture.receive(group);
+        request.getMessageQueueBuilder().setTopic(named("orders"));
+        request.setFilterExpression(FilterExpression.newBuilder().setExpression(tags));
+        consuming.receiveMessage().handle(client("grpc-java"), request.build().toByteString(), sink);
+        pass(6);
+        return sink;
+    }
+
+    /** Receives and acknowledges until a receive times out; all deliveries must be first attempts. */
+    private List<String> drain(String group, boolean push, String tags) {
+        List<String> ids = new ArrayList<>();
+        for (Sink sink = receive(group, push, tags); sink.receiveCode() == Code.OK; sink = receive(group, push, tags)) {
+            AckMessageRequest.Builder ack =
+                    AckMessageRequest.newBuilder().setGroup(named(group)).setTopic(named("orders"));
+            for (Message message : sink.messages()) {
+                SystemProperties properties = message.getSystemProperties();
+                assertThat(properties.getDeliveryAttempt()).isEqualTo(1);
+                ids.add(properties.getMessageId());
+                ack.addEntries(AckMessageEntry.newBuilder()
+                        .setMessageId(properties.getMessageId())
+                        .setReceiptHandle(properties.getReceiptHandle()));
+            }
+            consuming.ackMessage().handle(client("grpc-java"), ack.build().toByteString(), new Sink());
+            loop.settle();
+        }
+        return ids;
+    }
+
+    private long lag(String group) {
+        return leader.progress.group(group).orElseThrow().queues().stream()
+                .mapToLong(queue -> queue.lag())
+                .sum();
+    }
+
+    private List<String> pull(String group, long offset, String tags) {
+        Sink sink = new Sink(ClientMethod.PULL_MESSAGE, ByteString.EMPTY);
+        PullMessageRequest request = PullMessageRequest.newBuilder()
+                .setGroup(named(group))
+                .setMessageQueue(MessageQueue.newBuilder().setTopic(named("orders")))
+                .setOffset(offset)
+                .setFilterExpression(FilterExpression.newBuilder().setExpression(tags))
+                .setBatchSize(2)
+                .setLongPollingTimeout(com.google.protobuf.Duration.newBuilder().setSeconds(5))
+                .build();
+        consuming.pullMessage().handle(client("grpc-java"), request.toByteString(), sink);
+        pass(6);
+        return sink.responses.stream()
+                .map(bytes -> Sink.parse(PullMessageResponse.parser(), bytes))
+                .filter(PullMessageResponse::hasMessage)
+                .map(response -> response.getMessage().getSystemProperties().getMessageId())
+                .toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"NORMAL,true,*", "NORMAL,false,*", "NORMAL,true,paid", "FIFO,true,*", "FIFO,false,*", "FIFO,true,paid"})
+    void onlyTheTargetGroupReceivesTheCopiesAfterAFailover(TopicType topicType, boolean push, String tags) {
+        redriveTwo(topicType);
+        send("c");
+        failOver();
+
+        assertThat(drain("mail", push, tags)).containsExactly("a", "b", "c");
+        assertThat(drain("g", push, tags)).containsExactly("a", "b", "c");
+        assertThat(lag("mail")).isZero();
+        assertThat(lag("g")).isZero();
+    }
+
+    @Test
+    void copiesAtTheEndOfTheQueueLeaveNoLagAndNoDeadLettersInOtherGroups() {
+        redriveTwo(TopicType.FIFO);
+        leader.commit(new ConfigureGroup(
+                1, "mail", new GroupSettings(Optional.of(1), Optional.empty(), Optional.empty(), Optional.empty())));
+
+        assertThat(drain("mail", true, "*")).containsExactly("a", "b");
+        pass(60);
+
+        assertThat(lag("mail")).isZero();
+        assertThat(leader.topics.topic("%DLQ%mail")).isEmpty();
+    }
+
+    @Test
+    void copiesDoNotUseUpTheTrialsOfAnotherGroupThatBacksOff() {
+        filters = Optional.of(Set.of());
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), WhenFull.DELETE_OLDEST, type));
+        List.of("a", "b", "c", "d", "e", "f").forEach(this::send);
+        attempts(1);
+        assertThat(receive(false).messages()).hasSize(6);
+        pass(11);
+        for (int polls = 0; polls < 10; polls++) {
+            receive("mail", false, "*");
+        }
+        consuming.redrive("g", Filter.ALL, 100, new RedriveOptions(true, Refusing.NONE), redriven -> {});
+        pass(11);
+        assertThat(leader.queues.maxOffset(1, 0)).isEqualTo(12);
+
+        assertThat(receive("mail", false, "*").ids()).hasSize(1);
+    }
+
+    @Test
+    void aCopyIsNeverMovedToTheDeadLetterQueueOfAnotherGroup() {
+        redriveTwo(TopicType.FIFO);
+        assertThat(receive("mail", true, "*").ids()).containsExactly("a");
+        List<Buried> results = new ArrayList<>();
+
+        consuming.bury("mail", "orders", 0, 2, results::add);
+        loop.settle();
+
+        assertThat(results).singleElement().satisfies(result -> {
+            assertThat(result.outcome()).isEqualTo(Burial.REFUSED);
+            assertThat(result.problem()).contains("redriven to another consumer group");
+        });
+        assertThat(leader.topics.topic("%DLQ%mail").stream()
+                        .flatMap(topic -> leader.messages(topic.topicId(), 0).stream()))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"*", "paid"})
+    void pullsOfOtherGroupsSkipTheCopies(String tags) {
+        redriveTwo(TopicType.NORMAL);
+        send("c");
+
+        assertThat(pull("g", 2, tags)).startsWith("a", "b");
+        assertThat(pull("TOOLS_CONSUMER", 2, tags)).startsWith("a", "b");
+        assertThat(pull("mail", 2, tags)).containsExactly("c");
+    }
+}

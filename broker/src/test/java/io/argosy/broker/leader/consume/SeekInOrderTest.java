@@ -1,0 +1,289 @@
+package io.argosy.broker.leader.consume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.consume.Consuming.Move;
+import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.command.WhenFull;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.broker.state.group.QueueRef;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SystemProperties;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * While a consumer works on a message of a message group, the group waits: also if an operator lets it go on elsewhere.
+ */
+class SeekInOrderTest extends ConsumersOfAGroup {
+
+    private int topicId;
+
+    @BeforeEach
+    void createTopic() {
+        leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), WhenFull.DELETE_OLDEST, TopicType.FIFO));
+        topicId = leader.topics.topic("orders").orElseThrow().topicId();
+    }
+
+    /** The first letter is the message group. */
+    private void send(String... names) {
+        for (String name : names) {
+            leader.send(SendMessageRequest.newBuilder()
+                    .addMessages(Message.newBuilder()
+                            .setTopic(Resource.newBuilder().setName("orders"))
+                            .setSystemProperties(SystemProperties.newBuilder()
+                                    .setMessageId(name)
+                                    .setMessageType(MessageType.FIFO)
+                                    .setMessageGroup(name.substring(0, 1)))
+                            .setBody(ByteString.copyFromUtf8(name)))
+                    .build());
+        }
+        loop.settle();
+    }
+
+    private Sink receive(String client, boolean push) {
+        return receive(client, push, "");
+    }
+
+    private Sink receive(String client, boolean push, String attemptId) {
+        Sink sink = new Sink();
+        var request = (push ? ConsumingFixture.push("g") : ConsumingFixture.receive("g")).setAttemptId(attemptId);
+        request.getMessageQueueBuilder().getTopicBuilder().setName("orders");
+        consuming
+                .receiveMessage()
+                .handle(client(client, "grpc-java"), request.build().toByteString(), sink);
+        loop.settle();
+        return sink;
+    }
+
+    private void move(Move move, long offset) {
+        List<Outcome<?>> answers = new ArrayList<>();
+        consuming.seek("g", topicId, move, Map.of(0, offset), answers::add);
+        loop.settle();
+        assertThat(answers).singleElement().isInstanceOf(Outcome.Done.class);
+    }
+
+    private QueueProgress progress() {
+        return leader.progress.copyOf(new QueueRef("g", topicId, 0)).orElseThrow();
+    }
+
+    @Test
+    void backTheMessageGroupWaitsForItsConsumerAndTheOthersGoOn() {
+        send("a1", "b1", "a2");
+        Sink old = receive("old", true);
+        assertThat(old.ids()).containsExactly("a1", "b1");
+        assertThat(acknowledge(old.messages().get(1))).isEqualTo(Code.OK);
+
+        move(Move.SEEK, 0);
+
+        assertThat(receive("new", true).ids()).containsExactly("b1");
+        Sink next = receive("new", true);
+        assertThat(next.answered()).isFalse();
+        assertThat(acknowledge(old.messages().get(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(next.ids()).containsExactly("a1");
+        assertThat(next.attempt(0)).isEqualTo(1);
+        assertThat(progress().base()).isZero();
+    }
+
+    @Test
+    void theNextLeaderKnowsThatTheConsumerHasItsMessageThoughTheGroupWentElsewhere() {
+        send("a1");
+        assertThat(receive("old", true, "first").ids()).containsExactly("a1");
+        pass(96); // The lease is confirmed.
+
+        move(Move.SEEK, 0);
+        failOver();
+        pass(40);
+
+        assertThat(receive("new", true).answered()).isFalse();
+    }
+
+    @Test
+    void aheadTheMessageGroupWaitsForItsConsumerToo() {
+        send("a1", "b1", "a2", "a3", "b2", "c1");
+        Sink old = receive("old", true);
+        assertThat(old.ids()).containsExactly("a1", "b1", "c1");
+
+        move(Move.SEEK, 3);
+
+        assertThat(lag()).as("as if they were not there").isEqualTo(3);
+        Sink next = receive("new", true);
+        assertThat(next.answered()).isFalse();
+        assertThat(acknowledge(old.messages().get(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(next.ids()).containsExactly("a3");
+        next = receive("new", true);
+        assertThat(refuse(old.messages().get(1), 1, "grpc-java")).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(next.ids()).containsExactly("b2");
+        assertThat(progress().base()).isEqualTo(3);
+    }
+
+    @Test
+    void toTheEndItWaitsWithWhatIsSentAfterwards() {
+        send("a1", "a2");
+        Sink old = receive("old", true);
+
+        move(Move.SEEK, 2);
+        send("a3", "b1");
+
+        assertThat(receive("new", true).ids()).containsExactly("b1");
+        Sink next = receive("new", true);
+        assertThat(next.answered()).isFalse();
+        acknowledge(old.messages().get(0));
+        assertThat(next.ids()).containsExactly("a3");
+    }
+
+    @Test
+    void aSkipIsNoReasonToOvertakeEither() {
+        send("a1", "a2", "a3", "b1");
+        Sink old = receive("old", true);
+        assertThat(old.ids()).containsExactly("a1", "b1");
+
+        move(Move.SKIP, 2);
+
+        Sink next = receive("new", true);
+        assertThat(next.answered()).isFalse();
+        assertThat(acknowledge(old.messages().get(0))).as("it is done with").isEqualTo(Code.OK);
+        assertThat(next.ids()).containsExactly("a3");
+        assertThat(acknowledge(old.messages().get(1))).isEqualTo(Code.OK);
+        assertThat(progress().base()).isEqualTo(2);
+    }
+
+    @Test
+    void theNextLeaderKnowsWhoIsAtWork() {
+        send("a1", "a2", "b1", "b2");
+        Sink old = receive("old", true);
+        move(Move.SEEK, 1);
+
+        failOver();
+
+        Sink next = receive("new", true);
+        assertThat(next.answered()).isFalse();
+        acknowledge(old.messages().get(0));
+        assertThat(next.ids()).containsExactly("a2");
+        next = receive("new", true);
+        assertThat(next.answered()).isFalse();
+        acknowledge(old.messages().get(1));
+        assertThat(next.ids()).containsExactly("b1");
+        assertThat(progress().base()).isEqualTo(1);
+    }
+
+    @Test
+    void aConsumerThatIsGoneIsNotWaitedFor() {
+        send("a1", "a2", "b1", "b2");
+        receive("old", true);
+        move(Move.SEEK, 1);
+        Sink next = receive("new", true);
+        assertThat(next.answered()).isFalse();
+
+        whenGone.forEach(listener -> listener.accept("old"));
+        pass(2);
+
+        assertThat(next.ids()).containsExactly("a2", "b1");
+        assertThat(progress().base()).isEqualTo(1);
+    }
+
+    @Test
+    void aSimpleConsumerIsWaitedForUntilItsTimeIsOver() {
+        send("a1", "a2", "a3");
+        assertThat(receive("old", false).ids()).hasSize(3);
+        move(Move.SEEK, 1);
+
+        pass(9);
+        Sink early = receive("new", false);
+        assertThat(early.answered()).isFalse();
+        pass(2);
+
+        assertThat(early.ids()).containsExactly("a2", "a3");
+        assertThat(early.attempt(0)).isEqualTo(1);
+    }
+
+    @Test
+    void whatWaitsForItsNextAttemptComesAtOnce() {
+        attempts(5, 600);
+        send("a1", "a2");
+        Sink old = receive("old", true);
+        assertThat(refuse(old.messages().get(0), 600, "grpc-java")).isEqualTo(Code.OK);
+
+        move(Move.SEEK, 0);
+
+        assertThat(receive("new", true).ids()).containsExactly("a1");
+    }
+
+    @Test
+    void severalSeeksDoNotMakeItForgotten() {
+        send("a1", "a2", "a3");
+        Sink old = receive("old", true);
+
+        move(Move.SEEK, 3);
+        move(Move.SEEK, 0);
+        move(Move.SEEK, 2);
+        move(Move.SEEK, 0);
+
+        Sink next = receive("new", true);
+        assertThat(next.answered()).isFalse();
+        acknowledge(old.messages().get(0));
+        assertThat(next.ids()).containsExactly("a1");
+    }
+
+    /** Else the message group would wait for a consumer that does not know of the message. */
+    @Test
+    void anAnswerThatMayBeLostIsNotWaitedForLong() {
+        send("a1", "a2");
+        receive("old", true);
+        move(Move.SEEK, 1);
+
+        whenDisconnected.forEach(listener -> listener.accept("old"));
+        loop.settle();
+        pass(28);
+        Sink next = receive("new", true);
+        assertThat(next.answered()).isFalse();
+        pass(3);
+
+        assertThat(next.ids()).containsExactly("a2");
+    }
+
+    @Test
+    void whatIsSkippedNeverBecomesADeadLetter() {
+        attempts(1, 1);
+        send("a1", "a2");
+        receive("old", false);
+        move(Move.SEEK, 1);
+
+        pass(60);
+
+        assertThat(receive("new", false).ids()).containsExactly("a2");
+        assertThat(letters()).isEmpty();
+    }
+
+    @Test
+    void millionsThatWereSkippedAreNotLookedThrough() {
+        QueueProgress progress = new QueueProgress();
+        new ProgressChange.Opened(0).applyTo(progress);
+        io.argosy.broker.state.group.Lease lease =
+                new io.argosy.broker.state.group.Lease(1, 5_000, 1L << 32, "old", 7, false);
+        new ProgressChange.Leased(3, 1, lease).applyTo(progress);
+
+        List<ProgressChange> changes = new NewPlace(Move.SEEK, 60_000_000, 2L << 32).changes(progress, 1_000);
+        changes.forEach(change -> change.applyTo(progress));
+
+        assertThat(changes).hasSize(3);
+        assertThat(progress.base()).isEqualTo(3);
+        assertThat(progress.next()).isEqualTo(60_000_000);
+        assertThat(progress.ackedBytes()).isLessThan(2 << 20);
+        assertThat(new NewPlace(Move.SEEK, 600_000_000, 2L << 32).changes(progress, 1_000))
+                .containsExactly(new ProgressChange.Sought(600_000_000, 2L << 32));
+    }
+}

@@ -1,0 +1,151 @@
+package io.argosy.broker.leader.consume;
+
+import static io.argosy.broker.leader.consume.ConsumingFixture.TOPIC_ID;
+import static io.argosy.broker.leader.consume.ConsumingFixture.push;
+import static io.argosy.broker.leader.consume.ConsumingFixture.receive;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.leader.consume.Consuming.Move;
+import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.proto.v2.Code;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Groups that go back or ahead while their consumers run. */
+class SeekTest {
+
+    private final ConsumingFixture f = new ConsumingFixture();
+
+    private Outcome<?> seek(long offset) {
+        List<Outcome<?>> answers = new ArrayList<>();
+        f.consuming.seek("g", TOPIC_ID, Move.SEEK, Map.of(0, offset), answers::add);
+        f.loop.settle();
+        return answers.get(0);
+    }
+
+    /** What they hold there stays theirs. */
+    @Test
+    void consumersOfOtherQueuesGoOn() {
+        f.publish(0, 2);
+        f.publish(1, 2);
+        Sink held = f.call("c1", push("g"));
+        assertThat(held.ids()).hasSize(4);
+        f.pass(600_000);
+
+        assertThat(seek(0)).isInstanceOf(Outcome.Done.class);
+
+        assertThat(f.call("c2", push("g")).ids()).containsExactlyInAnyOrder("M0-0", "M0-1");
+        f.pass(60_000);
+        int other = held.ids().indexOf("M1-1");
+        assertThat(f.acked("g", held.handle(other))).isEqualTo(Code.OK);
+    }
+
+    @Test
+    void whatIsBehindASkipStaysAsItWas() {
+        f.publish(0, 10);
+        Sink held = f.call("c1", push("g"));
+        assertThat(f.acked("g", held.handle(8))).isEqualTo(Code.OK);
+
+        List<Outcome<?>> answers = new ArrayList<>();
+        f.consuming.seek("g", TOPIC_ID, Move.SKIP, Map.of(0, 5L), answers::add);
+        f.loop.settle();
+
+        assertThat(answers).singleElement().isInstanceOf(Outcome.Done.class);
+        assertThat(f.progress(0).base()).isEqualTo(5);
+        assertThat(f.progress(0).isAcked(8)).isTrue();
+        assertThat(f.acked("g", held.handle(6))).isEqualTo(Code.OK);
+        assertThat(f.call("c2", push("g")).answered()).isFalse();
+    }
+
+    /** Its progress is where it says it stands, before and after. */
+    @Test
+    void aGroupThatPullsGoesOnByItself() {
+        QueueProgress pulled = new QueueProgress();
+        new ProgressChange.PullCommitted(7).applyTo(pulled);
+        new ProgressChange.Sought(2, 1).applyTo(pulled);
+        assertThat(pulled).hasToString("opened=false handles=1 base=2 next=2 pull=2 acked= leases={}");
+        new ProgressChange.PullCommitted(9).applyTo(pulled);
+        new ProgressChange.Skipped(8).applyTo(pulled);
+        assertThat(pulled).hasToString("opened=false handles=1 base=8 next=8 pull=9 acked= leases={}");
+    }
+
+    @Test
+    void whileTheLogIsBusyNobodyGetsWhatWasBefore() {
+        f.publish(0, 5);
+        f.call("c1", push("g"));
+        f.pass(100);
+        f.raft.mode(LogOfOne.Mode.BUSY);
+        List<Outcome<?>> answers = new ArrayList<>();
+        f.consuming.seek("g", TOPIC_ID, Move.SEEK, Map.of(0, 0L), answers::add);
+        f.pass(5000);
+        assertThat(answers).singleElement().isInstanceOf(Outcome.Later.class);
+        Sink next = f.call("c2", push("g"));
+        assertThat(next.answered()).isFalse();
+
+        f.raft.mode(LogOfOne.Mode.COMMIT);
+        f.pass(100);
+
+        assertThat(next.ids()).hasSize(5);
+    }
+
+    @Test
+    void whatIsToComeAgainIsAcknowledgedByNoOldHandle() {
+        f.publish(0, 5);
+        Sink first = f.call("c1", push("g"));
+        assertThat(f.acked("g", first.handle(0))).isEqualTo(Code.OK);
+
+        assertThat(seek(0)).isInstanceOf(Outcome.Done.class);
+
+        assertThat(f.progress(0).base()).isZero();
+        assertThat(f.acked("g", first.handle(1))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        Sink again = f.call("c1", push("g"));
+        assertThat(again.ids()).hasSize(5);
+        assertThat(again.attempt(0)).isEqualTo(1);
+        assertThat(f.acked("g", first.handle(1))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(f.acked("g", again.handle(1))).isEqualTo(Code.OK);
+        f.restart();
+        assertThat(f.acked("g", first.handle(2))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(f.acked("g", again.handle(2))).isEqualTo(Code.OK);
+    }
+
+    @Test
+    void aheadTheRestIsSkipped() {
+        f.publish(0, 5);
+        f.call("c1", push("g"));
+
+        assertThat(seek(4)).isInstanceOf(Outcome.Done.class);
+
+        assertThat(f.call("c1", receive("g")).ids()).containsExactly("M0-4");
+        assertThat(f.progress(0).base()).isEqualTo(4);
+    }
+
+    /** Its replica calls again at once, as after a change of leader. */
+    @Test
+    void whoWaitsAsksAgain() {
+        f.publish(0, 1);
+        f.call("c1", push("g"));
+        Sink waiting = f.call("c2", push("g"));
+
+        seek(0);
+
+        assertThat(waiting.notLeader).isTrue();
+        assertThat(f.call("c2", push("g")).ids()).hasSize(1);
+    }
+
+    @Test
+    void withoutALeaderNothingHappens() {
+        f.publish(0, 5);
+        f.call("c1", receive("g"));
+        f.pass(100);
+        f.raft.lead(1, false);
+        f.loop.settle();
+
+        assertThat(seek(4)).isInstanceOf(Outcome.NotLeader.class);
+        assertThat(f.progress(0).base()).isZero();
+    }
+}

@@ -1,0 +1,22 @@
+package io.argosy.broker.leader.core;
+
+import static io.argosy.broker.leader.core.RecentEntries.keyOfUser;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class RecentEntriesTest {
+
+    @Test
+    void aUserWithManyEntriesEvictsOnlyItsOwnOldestOnes() {
+        RecentEntries<Integer> entries = new RecentEntries<>(4);
+        entries.put(keyOfUser("quiet", "a"), -1);
+
+        IntStream.range(0, 10).forEach(i -> entries.put(keyOfUser("busy", "n" + i), i));
+
+        assertThat(entries.get(keyOfUser("quiet", "a"))).hasValue(-1);
+        assertThat(IntStream.range(0, 10).boxed().flatMap(i -> entries.get(keyOfUser("busy", "n" + i)).stream()))
+                .containsExactly(7, 8, 9);
+    }
+}

@@ -1,0 +1,90 @@
+package io.argosy.broker.leader.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.leader.core.TopicUse.Use;
+import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.TopicPermission;
+import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.proto.v2.Code;
+import java.util.Optional;
+import java.util.OptionalInt;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class TopicUseTest {
+
+    private static final Caller CALLER = new CallContext("c", "JAVA", "5", "", "grpc-java", 0);
+
+    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final TopicUse uses = new TopicUse(leader.topics, Access.OPEN);
+
+    @BeforeEach
+    void create() {
+        leader.commit(new CreateTopic(1, "orders", 4, CreateTopic.RETENTION_DEFAULT));
+    }
+
+    @Test
+    void eachPermissionIsOpenForItsUse() {
+        alter(TopicPermission.WRITE);
+        assertThat(uses.get(CALLER, Use.WRITE, "orders").name()).isEqualTo("orders");
+        assertThat(refused(Use.READ, "orders").code()).isEqualTo(Code.FORBIDDEN);
+        assertThat(refused(Use.READ, "orders").text())
+                .isEqualTo("topic orders gives no messages: its permission is write");
+
+        alter(TopicPermission.READ);
+        assertThat(uses.get(CALLER, Use.READ, "orders").name()).isEqualTo("orders");
+        assertThat(refused(Use.WRITE, "orders").code()).isEqualTo(Code.FORBIDDEN);
+        assertThat(refused(Use.WRITE, "orders").text())
+                .isEqualTo("topic orders takes no messages: its permission is read");
+    }
+
+    @Test
+    void aCallerWithoutPermissionCannotTellAClosedTopicFromAMissingOne() {
+        alter(TopicPermission.NONE);
+        TopicUse denying = new TopicUse(leader.topics, (caller, action, resource, name) -> false);
+
+        for (Use use : Use.values()) {
+            Refusal closed = catchThrowableOfType(Refusal.class, () -> denying.get(CALLER, use, "orders"));
+            Refusal missing = catchThrowableOfType(Refusal.class, () -> denying.get(CALLER, use, "other"));
+
+            assertThat(closed.text()).isEqualTo(missing.text().replace("other", "orders"));
+        }
+    }
+
+    @Test
+    void whatWasReceivedCanBeSettledWhileTheTopicIsClosed() {
+        alter(TopicPermission.NONE);
+
+        assertThat(uses.get(CALLER, Use.SETTLE, "orders").name()).isEqualTo("orders");
+    }
+
+    @Test
+    void aTopicThatIsNotThereMayBeCreatedIfItsNameIsLegal() {
+        assertThat(uses.find(CALLER, Use.WRITE, "new")).isEmpty();
+        assertThat(refused(Use.WRITE, "new").code()).isEqualTo(Code.TOPIC_NOT_FOUND);
+        assertThat(refused(Use.READ, "a b").code()).isEqualTo(Code.ILLEGAL_TOPIC);
+        assertThat(refused(Use.WRITE, "TBW102").code()).isEqualTo(Code.ILLEGAL_TOPIC);
+    }
+
+    private Refusal refused(Use use, String topic) {
+        return catchThrowableOfType(Refusal.class, () -> uses.get(CALLER, use, topic));
+    }
+
+    private void alter(TopicPermission permission) {
+        leader.commit(new ConfigureTopic(
+                1,
+                "orders",
+                new TopicSettings(
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of(permission),
+                        OptionalInt.empty(),
+                        OptionalInt.empty())));
+    }
+}

@@ -1,0 +1,308 @@
+package io.argosy.broker.leader.leases;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.leader.core.WorkingMemory;
+import io.argosy.broker.leader.core.WorkingMemory.Use;
+import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.server.session.ClientKey;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.LongToIntFunction;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What a leader knows of one queue with over a million messages, in the memory that a heap of 256 MiB gives. */
+class LongBacklogsTest extends SubscriptionAlone {
+
+    /** More than are handed out above a queue's base when memory is short. */
+    private static final int MESSAGES = Boolean.getBoolean("argosy.long") ? 3_000_000 : 1_100_000;
+
+    private static final int LOOK_MESSAGES = 65_536;
+    private static final int LOOK_GROUPS = 4096;
+    private static final int WANTED_MAX = 1024;
+
+    private static final Filter RARE = Filter.ofTags("rare");
+    private static final Filter EVERYTHING = Filter.ofTags("rare || frequent");
+
+    private static final Filter EVEN = Filter.ofTags("even");
+    private static final Filter ODD = Filter.ofTags("odd");
+
+    private WorkingMemory memory = new WorkingMemory(64 << 20);
+    private LongToIntFunction groupHash = offset -> 0;
+    private Subscription subscription = subscription(false);
+    private long nonce;
+    private int looked;
+    private Set<Filter> absent = Set.of();
+    private long keptFrom;
+
+    private Subscription subscription(boolean inOrder) {
+        Subscription opened = subscription(inOrder, memory);
+        opened.open(0, new QueueProgress(), MESSAGES, 0);
+        return opened;
+    }
+
+    @AfterEach
+    void nothingStaysTaken() {
+        subscription.close();
+        NothingTaken.expect(memory);
+    }
+
+    /** Asks until something comes or no look is left that could bring something. */
+    private List<ReceiptHandle> take(String client, Filter filter, int max) {
+        Subscription.Claim claim =
+                new Subscription.Claim(max, client, 0, 1000, ++nonce, Lease.Kind.TIMED, false, filter);
+        HandOut handOut = subscription.take(claim);
+        while (handOut.isEmpty() && !looks.isEmpty()) {
+            looks.pollFirst().run();
+            handOut = subscription.take(claim);
+        }
+        List<ReceiptHandle> handles = new ArrayList<>();
+        for (HandOut.Slice slice : handOut.slices()) {
+            for (long offset = slice.first(); offset < slice.first() + slice.count(); offset++) {
+                handles.add(ReceiptHandle.of(slice.queue().ref, subscription.held.groupHash(), offset, slice.lease()));
+            }
+        }
+        return handles;
+    }
+
+    private void ack(List<ReceiptHandle> handles) {
+        for (ReceiptHandle handle : handles) {
+            // Millions of times, so without an object for each assertion.
+            HeldMessages.Verdict verdict = subscription.held.judge(handle, 0);
+            if (verdict != HeldMessages.Verdict.VALID) {
+                throw new AssertionError(handle + " is " + verdict);
+            }
+            subscription.held.ack(handle);
+        }
+    }
+
+    private long base() {
+        return subscription.held.progress(0).orElseThrow().base();
+    }
+
+    @Test
+    void aUserThatNeverAcknowledgesLeavesMemoryForTheMessagesOfOthers() {
+        memory = new WorkingMemory(4000L * HeldMessages.BYTES); // 2,000 messages can be in flight.
+        Subscription ofGreedy = subscription(false);
+        subscription = ofGreedy;
+        for (int i = 0; i < 30; i++) {
+            take(ClientKey.of("greedy", "c"), Filter.ALL, 100);
+        }
+        subscription = subscription(false);
+        for (int i = 0; i < 30; i++) {
+            take(ClientKey.of("modest", "c"), Filter.ALL, 100);
+        }
+
+        assertThat(ofGreedy.held.count()).isEqualTo(1000);
+        assertThat(subscription.held.count()).isEqualTo(500);
+
+        take(ClientKey.of("third", "c"), Filter.ALL, 100);
+        ofGreedy.close();
+        subscription.close();
+        subscription = subscription(false);
+        for (int i = 0; i < 30; i++) {
+            take(ClientKey.of("modest", "c"), Filter.ALL, 100);
+        }
+        assertThat(subscription.held.count())
+                .as("the charge moved to the user that received last, and ended with the subscription")
+                .isEqualTo(1000);
+    }
+
+    @Test
+    void oneMessageThatIsNotAcknowledgedHoldsUpNoOther() {
+        List<ReceiptHandle> stuck = take("slow", Filter.ALL, 1);
+        int others = 0;
+        for (List<ReceiptHandle> taken = take("c", Filter.ALL, 1024);
+                !taken.isEmpty();
+                taken = take("c", Filter.ALL, 1024)) {
+            others += taken.size();
+            ack(taken);
+        }
+
+        assertThat(others).isEqualTo(MESSAGES - 1);
+        assertThat(base()).isZero();
+        assertThat(memory.of(Use.ACKNOWLEDGED_MESSAGES).bytes()).isLessThan(100_000);
+        ack(stuck);
+        assertThat(base()).isEqualTo(MESSAGES);
+        assertThat(memory.of(Use.ACKNOWLEDGED_MESSAGES).bytes()).isZero();
+    }
+
+    /** One consumer wants 1 in 10,000, the other one everything, slowly. */
+    @Test
+    void whatFiltersWantOfABacklogCostsNextToNothing() {
+        int found = 0;
+        for (List<ReceiptHandle> taken = take("fast", RARE, 32); !taken.isEmpty(); taken = take("fast", RARE, 32)) {
+            found += taken.size();
+            ack(taken);
+            ack(take("slow", EVERYTHING, 10));
+        }
+
+        assertThat(found).isEqualTo(MESSAGES / 10_000);
+        assertThat(memory.of(Use.FILTERED_MESSAGES).bytes()).isLessThan(1 << 20);
+    }
+
+    /** One message of "other" comes after each million of "stuck". */
+    @Test
+    void oneStuckMessageGroupHoldsUpNoOther() {
+        groupHash = offset -> offset % 1_000_000 == 999_999 ? 2 : 1;
+        subscription = subscription(true);
+        List<ReceiptHandle> stuck = take("slow", Filter.ALL, 1);
+
+        for (long offset = 999_999; offset < MESSAGES; offset += 1_000_000) {
+            List<ReceiptHandle> other = take("c", Filter.ALL, 1);
+            assertThat(other).extracting(ReceiptHandle::offset).containsExactly(offset);
+            ack(other);
+        }
+        assertThat(take("c", Filter.ALL, 1)).isEmpty();
+        assertThat(memory.of(Use.MESSAGE_GROUPS).bytes()).isLessThan(10_000);
+
+        ack(stuck);
+        for (long offset = 1; offset < 100_000; ) {
+            List<ReceiptHandle> next = take("c", Filter.ALL, 1024);
+            assertThat(next).isNotEmpty();
+            for (ReceiptHandle handle : next) {
+                assertThat(handle.offset()).isEqualTo(offset++);
+            }
+            ack(next);
+        }
+        assertThat(memory.of(Use.MESSAGE_GROUPS).bytes()).isLessThan(20_000);
+    }
+
+    /** Each look back serves all groups that wait for it. */
+    @Test
+    void manyStuckMessageGroupsAreLookedUpTogetherOnceTheyGoOn() {
+        groupHash = offset -> 1 + (int) (((offset * 2_654_435_761L) >>> 8) % 1000);
+        subscription = subscription(true);
+        List<ReceiptHandle> stuck = new ArrayList<>();
+        for (int i = 0; i < 1000; i++) {
+            stuck.addAll(take("slow", Filter.ALL, 1));
+        }
+        assertThat(take("c", Filter.ALL, 1)).isEmpty();
+        looked = 0;
+
+        ack(stuck);
+        int others = 0;
+        for (List<ReceiptHandle> next = take("c", Filter.ALL, 1024); !next.isEmpty(); ) {
+            others += next.size();
+            ack(next);
+            next = take("c", Filter.ALL, 1024);
+        }
+
+        assertThat(others).isEqualTo(MESSAGES - stuck.size());
+        assertThat(looked).isLessThan(10 * MESSAGES / LOOK_GROUPS);
+    }
+
+    private static boolean wants(Filter filter, long offset) {
+        if (filter.equals(EVEN) || filter.equals(ODD)) {
+            return offset % 2 == (filter.equals(ODD) ? 1 : 0);
+        }
+        return filter.equals(EVERYTHING) || offset % 10_000 == 9_999;
+    }
+
+    private void runLooks() {
+        while (!looks.isEmpty()) {
+            looks.pollFirst().run();
+        }
+    }
+
+    private int workOnAll(Filter filter) {
+        int worked = 0;
+        for (List<ReceiptHandle> taken = take("c", filter, 1024); !taken.isEmpty(); taken = take("c", filter, 1024)) {
+            worked += taken.size();
+            ack(taken);
+        }
+        return worked;
+    }
+
+    @Test
+    void whatWaitsForAnAbsentConsumerCostsABitForEachMessage() {
+        absent = Set.of(EVEN);
+
+        assertThat(workOnAll(ODD)).isEqualTo(MESSAGES / 2);
+        runLooks();
+
+        assertThat(base()).isZero();
+        assertThat(memory.of(Use.ACKNOWLEDGED_MESSAGES).bytes()).isLessThan(MESSAGES / 6);
+        assertThat(memory.of(Use.FILTERED_MESSAGES).bytes()).isLessThan(50_000);
+        absent = Set.of();
+        assertThat(workOnAll(EVEN)).isEqualTo(MESSAGES / 2);
+    }
+
+    @Test
+    void whatWaitsForAnAbsentConsumerGoesBeforeTheMemoryForItHoldsUpOthers() {
+        subscription.close();
+        memory = new WorkingMemory(300_000);
+        subscription = subscription(false);
+        absent = Set.of(EVEN);
+
+        int worked = 0;
+        for (int i = 0; i < 100 && worked < MESSAGES / 2; i++) {
+            worked += workOnAll(ODD);
+            subscription.judgeAgain();
+        }
+
+        assertThat(worked).isEqualTo(MESSAGES / 2);
+        assertThat(keptFrom).isPositive();
+        assertThat(base()).isGreaterThanOrEqualTo(keptFrom);
+        absent = Set.of();
+        assertThat(workOnAll(EVEN)).isGreaterThan(ConsumeConfig.DEFAULT.spanMax() / 4);
+    }
+
+    @Test
+    void whatAConsumerWorksOnIsNotPassedOverThoughNobodyWantsItAnyMore() {
+        ReceiptHandle held = take("c", EVEN, 1).get(0);
+        take("c", ODD, 1);
+        subscription.judgeAgain();
+        runLooks();
+        subscription.judgeAgain();
+
+        assertThat(base()).isEqualTo(held.offset());
+        assertThat(subscription.held.judge(held, 0)).isEqualTo(HeldMessages.Verdict.VALID);
+    }
+
+    // ---- what a subscription looks into ----
+
+    @Override
+    public Optional<Selection.Audience> audience(Collection<Filter> asked) {
+        return Optional.of(new Selection.Audience(Set.copyOf(asked), absent));
+    }
+
+    @Override
+    public void keptNoLonger(int queueId, long before) {
+        keptFrom = before;
+    }
+
+    @Override
+    public void look(int queueId, Lookahead ahead, long limit) {
+        looks.addLast(() -> {
+            List<Long> wanted = new ArrayList<>();
+            long at = ahead.end();
+            long end = Math.min(limit, at + LOOK_MESSAGES);
+            while (at < end && wanted.size() < WANTED_MAX) {
+                if (wants(ahead.filter, at)) {
+                    wanted.add(at);
+                }
+                at++;
+            }
+            subscription.looked(queueId, ahead, at, wanted);
+        });
+    }
+
+    @Override
+    public void lookAtGroups(int queueId, long from, long limit) {
+        looked++;
+        looks.addLast(() -> {
+            List<Integer> hashes = new ArrayList<>();
+            for (long offset = from; offset < Math.min(limit, from + LOOK_GROUPS); offset++) {
+                hashes.add(groupHash.applyAsInt(offset));
+            }
+            subscription.groupsSeen(queueId, 0, from, hashes);
+        });
+    }
+}

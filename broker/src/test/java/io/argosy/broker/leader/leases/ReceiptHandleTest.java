@@ -1,0 +1,95 @@
+package io.argosy.broker.leader.leases;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.timer.RecallHandle;
+import io.argosy.proto.v2.AckMessageEntry;
+import io.argosy.proto.v2.AckMessageRequest;
+import io.argosy.proto.v2.RecallMessageRequest;
+import io.argosy.server.forwarding.Destination;
+import io.argosy.server.forwarding.HandleOrigin;
+import io.argosy.wire.protocol.ClientMethod;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ReceiptHandleTest {
+
+    private static final ReceiptHandle HANDLE = new ReceiptHandle(
+            HandleOrigin.hashOf("group"), 3, 70_000, 1L << 40, 2, 5L << 32 | 9, 1_700_000_000_000L, true);
+
+    /** {@link #HANDLE} as brokers wrote it that did not name their group. */
+    private static final String OLD = "AQHcV-QpRvbgjAAAAAMAARFwAAABAAAAAAAAAAACAAAABQAAAAkAAAGLz-VoALZF8IY";
+
+    private static final int GROUP = HandleOrigin.mark("broker-a");
+
+    @Test
+    void survivesItsText() {
+        assertThat(ReceiptHandle.decode(HANDLE.encode(GROUP), GROUP)).contains(HANDLE);
+    }
+
+    /** What one group handed out must not acknowledge a message of another one that has the same place there. */
+    @Test
+    void countsInItsBrokerGroupAlone() {
+        for (String other : List.of("broker-b", "broker", "broker-a2", "")) {
+            assertThat(ReceiptHandle.decode(HANDLE.encode(GROUP), HandleOrigin.mark(other)))
+                    .as(other)
+                    .isEmpty();
+        }
+    }
+
+    /** Consumers hold such handles while a group is upgraded. */
+    @Test
+    void handlesOfOlderBrokersCountInEachGroup() {
+        assertThat(ReceiptHandle.decode(OLD, GROUP)).contains(HANDLE);
+    }
+
+    @Test
+    void textNeedsNoEscapingAnywhere() {
+        assertThat(HANDLE.encode(GROUP)).matches("[A-Za-z0-9_-]+");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                "x",
+                "not a handle at all",
+                "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
+            })
+    void whatNoBrokerWroteIsNoHandle(String text) {
+        assertThat(ReceiptHandle.decode(text, GROUP)).isEmpty();
+    }
+
+    @Test
+    void aChangedCharacterIsNoticed() {
+        String text = HANDLE.encode(GROUP);
+        for (int i = 0; i < text.length() - 1; i++) {
+            char changed = text.charAt(i) == 'A' ? 'B' : 'A';
+            assertThat(ReceiptHandle.decode(text.substring(0, i) + changed + text.substring(i + 1), GROUP))
+                    .isEmpty();
+        }
+    }
+
+    /** Servers that get a handle of another group read its name and no more. */
+    @Test
+    void otherServersReadWhichGroupMadeAHandle() {
+        ByteString acknowledgement = AckMessageRequest.newBuilder()
+                .addEntries(AckMessageEntry.newBuilder().setReceiptHandle(HANDLE.encode(GROUP)))
+                .build()
+                .toByteString();
+        ByteString recall = RecallMessageRequest.newBuilder()
+                .setRecallHandle(new RecallHandle("broker-a", 3, 1_700_000_000_000L, 9, "id").encode())
+                .build()
+                .toByteString();
+
+        for (Destination found : List.of(
+                Destination.of(ClientMethod.ACK_MESSAGE, acknowledgement),
+                Destination.of(ClientMethod.RECALL_MESSAGE, recall))) {
+            assertThat(found.named().test("broker-a")).isTrue();
+            assertThat(found.named().test("broker-b")).isFalse();
+        }
+    }
+}

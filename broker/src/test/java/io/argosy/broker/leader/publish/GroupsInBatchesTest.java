@@ -1,0 +1,196 @@
+package io.argosy.broker.leader.publish;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.command.WhenFull;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.queue.MessageRun;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SendMessageResponse;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.batch.BytesHash;
+import io.argosy.wire.batch.CompactBatchBuilder;
+import io.argosy.wire.batch.GroupQueues;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Compact batches with message groups, and what clients are told so that they can make them. */
+final class GroupsInBatchesTest {
+
+    private static final int TOPIC_ID = 1;
+
+    /** In queue 1 of two, and in queue 3 of four. */
+    private static final List<String> GROUPS = IntStream.range(0, 100)
+            .mapToObj(number -> "order-" + number)
+            .filter(group -> GroupQueues.queueOf(BytesHash.ofTag(group), 4) == 3)
+            .toList();
+
+    private static final String GROUP = GROUPS.get(0);
+
+    private LeaderUnderTest leader = leaderAt(Feature.LEVEL_KNOWN);
+
+    @Test
+    void consumersAndTheIndexHaveTheGroupsAsOfSingleMessages() throws Exception {
+        sendSingly(GROUP);
+
+        assertThat(publish(batch(1, 1, GROUP, GROUPS.get(1)))).isEqualTo(new Outcome.Done<>(1L));
+
+        SystemProperties last =
+                Message.parseFrom(leader.messages(TOPIC_ID, 1).get(2).bytes()).getSystemProperties();
+        assertThat(last.getMessageGroup()).isEqualTo(GROUPS.get(1));
+        assertThat(last.getMessageType()).isEqualTo(MessageType.FIFO);
+        assertThat(last.getTag()).isEqualTo("tag");
+        List<MessageRun> runs = leader.queues.locate(TOPIC_ID, 1, 0, 3);
+        assertThat(runs.get(1).groupHash(0)).isEqualTo(runs.get(0).groupHash(0));
+        assertThat(runs.get(1).groupHash(1)).isEqualTo(BytesHash.ofTag(GROUPS.get(1)));
+        assertThat(runs.get(1).tagHash(1)).isEqualTo(BytesHash.ofTag("tag"));
+    }
+
+    @Test
+    void addedQueuesGetNoGroups() {
+        alter(TopicType.FIFO, 4);
+
+        assertThat(GroupQueues.toldBy(sendSingly(GROUP))).isEqualTo(2);
+        assertThat(code(publish(batch(3, 1, GROUP)))).isEqualTo(Code.ILLEGAL_MESSAGE_GROUP);
+        assertThat(publish(batch(1, 2, GROUP))).isEqualTo(new Outcome.Done<>(1L));
+    }
+
+    @Test
+    void oneGroupOfAnotherQueueRefusesAllOfItsBatch() {
+        String other = IntStream.range(0, 100)
+                .mapToObj(number -> "order-" + number)
+                .filter(group -> GroupQueues.queueOf(BytesHash.ofTag(group), 2) == 0)
+                .findFirst()
+                .orElseThrow();
+
+        assertThat(code(publish(batch(1, 1, GROUP, other)))).isEqualTo(Code.ILLEGAL_MESSAGE_GROUP);
+        assertThat(code(publish(batch(7, 2, GROUP)))).isEqualTo(Code.ILLEGAL_MESSAGE_GROUP);
+        assertThat(leader.messages(TOPIC_ID, 1)).isEmpty();
+    }
+
+    @Test
+    void aRepetitionHearsWhatTheFirstHeardAlsoAfterGroupsHaveMovedAndARestart() {
+        assertThat(publish(batch(1, 1, GROUP))).isEqualTo(new Outcome.Done<>(0L));
+        assertThat(code(publish(batch(3, 2, GROUP)))).isEqualTo(Code.ILLEGAL_MESSAGE_GROUP);
+        alter(TopicType.NORMAL, 4);
+        assertThat(publish(batch(1, 1, GROUP))).isEqualTo(new Outcome.Done<>(0L));
+        alter(TopicType.FIFO, 4);
+
+        leader.store.flush();
+        leader = new LeaderUnderTest(((InMemoryStateStore) leader.store).crash(), leader.raft.entries());
+
+        assertThat(publish(batch(1, 1, GROUP))).isEqualTo(new Outcome.Done<>(0L));
+        assertThat(code(publish(batch(3, 2, GROUP)))).isEqualTo(Code.ILLEGAL_MESSAGE_GROUP);
+        assertThat(publish(batch(3, 3, GROUP))).isEqualTo(new Outcome.Done<>(0L));
+    }
+
+    @Test
+    void aTopicOfAnotherTypeTakesNoGroups() {
+        alter(TopicType.NORMAL, 2);
+
+        assertThat(code(publish(batch(1, 1, GROUP)))).isEqualTo(Code.ILLEGAL_MESSAGE_GROUP);
+        assertThat(GroupQueues.toldBy(sendSingly(GROUP))).isZero();
+    }
+
+    @Test
+    void belowItsLevelNothingIsToldAndNothingEntersTheLog() {
+        leader = leaderAt(Feature.BATCH_VERSION_2.level() - 1);
+
+        assertThat(GroupQueues.toldBy(sendSingly(GROUP))).isZero();
+        assertThat(publish(batch(1, 1, GROUP)).refusal()).isPresent();
+        assertThat(leader.raft.entries()).hasSize(3);
+    }
+
+    @Test
+    void brokenBatchesDoNotEnterTheLog() {
+        byte[] unflagged = batch(1, 1, GROUP);
+        unflagged[1] = 1;
+        unflagged[54] &= ~8;
+        CompactBatches.repair(unflagged);
+        String[] many = new String[20_000];
+        Arrays.fill(many, GROUP);
+
+        assertThat(code(publish(unflagged))).isEqualTo(Code.MESSAGE_CORRUPTED);
+        assertThat(code(publish(batch(1, 1, GROUP, "")))).isEqualTo(Code.MESSAGE_CORRUPTED);
+        assertThat(code(publish(batch(1, 1, "g".repeat(64))))).isEqualTo(Code.ILLEGAL_MESSAGE_GROUP);
+        assertThat(code(publish(batch(1, 1, many)))).isEqualTo(Code.PAYLOAD_TOO_LARGE);
+        assertThat(leader.raft.entries()).hasSize(2);
+    }
+
+    private static LeaderUnderTest leaderAt(int level) {
+        LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+        leader.commit(new RaiseLevel(1, level));
+        leader.commit(new CreateTopic(1, "steps", 2, Duration.ofHours(1), WhenFull.DELETE_OLDEST, TopicType.FIFO));
+        return leader;
+    }
+
+    private void alter(TopicType type, int queues) {
+        leader.commit(new ConfigureTopic(
+                2,
+                "steps",
+                new TopicSettings(
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of(type),
+                        Optional.empty(),
+                        OptionalInt.of(queues),
+                        OptionalInt.empty())));
+    }
+
+    private static byte[] batch(int queueId, long sequence, String... groups) {
+        CompactBatchBuilder batch = new CompactBatchBuilder(new byte[64], "there");
+        for (String group : groups) {
+            batch.add(
+                    ByteBuffer.wrap("step".getBytes(UTF_8)),
+                    Optional.of("tag"),
+                    List.of(),
+                    Map.of(),
+                    Optional.of(group));
+        }
+        return CompactBatches.sealed(batch, 1, queueId, sequence);
+    }
+
+    private Outcome<Long> publish(byte[] batch) {
+        List<Outcome<Long>> results = new ArrayList<>();
+        leader.publishCompact()
+                .publish(new CallContext("c", "", "", "", "", 0), "steps", batch, 0, batch.length, results::add);
+        return results.get(0);
+    }
+
+    private SendMessageResponse sendSingly(String group) {
+        return leader.send(SendMessageRequest.newBuilder()
+                .addMessages(Message.newBuilder()
+                        .setTopic(Resource.newBuilder().setName("steps"))
+                        .setSystemProperties(
+                                SystemProperties.newBuilder().setMessageId("id").setMessageGroup(group))
+                        .setBody(ByteString.copyFromUtf8("step")))
+                .build());
+    }
+
+    private static Code code(Outcome<Long> result) {
+        return result.refusal().orElseThrow().code();
+    }
+}

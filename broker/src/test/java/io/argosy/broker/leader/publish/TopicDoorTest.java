@@ -1,0 +1,65 @@
+package io.argosy.broker.leader.publish;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.leader.core.Access;
+import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.leader.core.Caller;
+import io.argosy.broker.leader.core.TopicUse;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/** A first message, beside a dead broker group in which a consumer group has read the topic. */
+final class TopicDoorTest {
+
+    private static final OtherPlaces DEAD_GROUP = new OtherPlaces() {
+        @Override
+        public void whyNotHere(String topic, Consumer<Optional<String>> listener) {
+            listener.accept(Optional.empty());
+        }
+
+        @Override
+        public List<String> formerReaders(String topic) {
+            return List.of("late");
+        }
+    };
+
+    private static final Caller CALLER = new CallContext("c", "JAVA", "5", "", "grpc-java", 0);
+
+    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+
+    @Test
+    void theConsumerGroupBeginsWithTheFirstMessage() {
+        int topicId = create(true);
+
+        assertThat(leader.progress.receivedTopics("late")).containsExactly(topicId);
+        assertThat(leader.progress.unread(topicId))
+                .hasSize(leader.autoCreate.queueCount())
+                .allMatch(unread -> unread.offset() == 0);
+    }
+
+    @Test
+    void whileAReplicaIsOlderTheTopicIsCreatedAsAnyOther() {
+        assertThat(leader.progress.readers(create(false))).isEmpty();
+    }
+
+    private int create(boolean maySpread) {
+        TopicDoor door = new TopicDoor(
+                leader.proposals,
+                leader.topics,
+                new TopicUse(leader.topics, Access.OPEN),
+                leader.autoCreate,
+                CreateTopic.RETENTION_DEFAULT,
+                DEAD_GROUP,
+                () -> maySpread,
+                WriteGate.OPEN,
+                leader.clock);
+        door.find(CALLER, "orders", outcome -> assertThat(outcome.isDone()).isTrue());
+        return leader.topics.topic("orders").orElseThrow().topicId();
+    }
+}

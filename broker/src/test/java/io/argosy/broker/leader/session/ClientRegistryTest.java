@@ -1,0 +1,550 @@
+package io.argosy.broker.leader.session;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.argosy.broker.leader.core.WorkingMemory;
+import io.argosy.broker.leader.core.WorkingMemory.Use;
+import io.argosy.broker.leader.session.ClientRegistry.RefusedFilter;
+import io.argosy.broker.state.filter.Filter;
+import io.argosy.proto.v1.ClientReport;
+import io.argosy.proto.v1.ClientSighting;
+import io.argosy.proto.v2.ClientType;
+import io.argosy.proto.v2.FilterExpression;
+import io.argosy.proto.v2.FilterType;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SubscriptionEntry;
+import io.argosy.server.session.ClientKey;
+import io.argosy.server.session.ClientProgram;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** A client that dies says nothing, but its connections end. */
+class ClientRegistryTest {
+
+    private static final int MEMORY_BYTES = 1 << 20;
+
+    private final AtomicLong nanos = new AtomicLong();
+    private final WorkingMemory.Account memory = new WorkingMemory(MEMORY_BYTES).of(Use.SUBSCRIPTIONS);
+    private final ClientRegistry clients = new ClientRegistry(nanos::get, memory);
+    private final List<String> gone = new ArrayList<>();
+    private final Object first = new Object();
+    private final Object second = new Object();
+
+    ClientRegistryTest() {
+        clients.onGone(gone::add);
+        clients.beganToLead();
+    }
+
+    private void pass(int seconds) {
+        for (int i = 0; i < seconds; i++) {
+            nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+            clients.expire();
+        }
+    }
+
+    @Test
+    void aClientWithoutConnectionsIsGoneWithinSeconds() {
+        assertThat(clients.touch("c1", first)).isTrue();
+        assertThat(clients.touch("c1", first)).as("its end is awaited already").isFalse();
+        pass(60);
+        assertThat(gone).isEmpty();
+
+        clients.ended("c1", first);
+        pass(5);
+        assertThat(gone).as("it may come back").isEmpty();
+        pass(10);
+
+        assertThat(gone).containsExactly("c1");
+        assertThat(clients.alive("c1")).isFalse();
+        pass(300);
+        assertThat(gone).as("told once").containsExactly("c1");
+    }
+
+    @Test
+    void theClientsOfAUserAreCountedUntilTheyAreForgotten() {
+        clients.touch(ClientKey.of("shop", "c1"), first);
+        clients.touch(ClientKey.of("shop", "c2"), first);
+        clients.touch(ClientKey.of("shop", "c2"), second);
+        clients.touch("c3", first);
+        assertThat(clients.countOf("shop")).isEqualTo(2);
+        assertThat(clients.countOf("neighbour")).isZero();
+
+        pass(200);
+
+        assertThat(clients.countOf("shop")).isZero();
+    }
+
+    @Test
+    void onlyPullConsumersThatTellOfATopicOrWhoseGroupHasProgressThereMayHaveItsOffsets() {
+        List<SubscriptionEntry> orders = List.of(SubscriptionEntry.newBuilder()
+                .setTopic(Resource.newBuilder().setName("orders"))
+                .build());
+        clients.seen("tells", ClientType.PULL_CONSUMER, "audit");
+        clients.seen("silent", ClientType.PULL_CONSUMER, "billing");
+        clients.seen("elsewhere", ClientType.PULL_CONSUMER, "mail");
+        clients.seen("push", ClientType.PUSH_CONSUMER, "billing");
+        clients.seen("simple", ClientType.SIMPLE_CONSUMER, "billing");
+        List.of("tells", "push", "simple").forEach(id -> clients.subscribed(id, orders));
+
+        assertThat(clients.pulling("orders", "billing"::equals)).hasToString("{audit=[tells], billing=[silent]}");
+        pass(200);
+        assertThat(clients.pulling("orders", "billing"::equals)).isEmpty();
+    }
+
+    private static final String OF_SHOP = ClientKey.of("shop", "c1");
+    private static final String OF_NEIGHBOUR = ClientKey.of("neighbour", "c1");
+
+    @Test
+    void twoUsersWithTheSameIdAreTwoClients() {
+        clients.touch(OF_SHOP, first);
+        clients.seen(OF_SHOP, ClientType.PUSH_CONSUMER, "billing");
+        clients.touch(OF_NEIGHBOUR, second);
+        clients.seen(OF_NEIGHBOUR, ClientType.PUSH_CONSUMER, "own");
+
+        clients.gone(OF_NEIGHBOUR);
+
+        assertThat(gone).containsExactly(OF_NEIGHBOUR);
+        assertThat(clients.alive(OF_SHOP)).isTrue();
+        assertThat(clients.clientsOf("billing")).containsExactly("c1");
+        assertThat(clients.list("", 10, ""))
+                .extracting(SeenClient::clientId, SeenClient::group, SeenClient::end)
+                .containsExactlyInAnyOrder(
+                        tuple("c1", "billing", SeenClient.End.NONE), tuple("c1", "own", SeenClient.End.GOODBYE));
+    }
+
+    @Test
+    void theLeaderHearsOfWhichUserAClientIs() {
+        ClientRegistry elsewhere = new ClientRegistry(nanos::get, memory);
+        elsewhere.touch(OF_SHOP);
+        elsewhere.touch(OF_NEIGHBOUR);
+        clients.merge(elsewhere.report(true));
+        elsewhere.gone(OF_NEIGHBOUR);
+        clients.merge(elsewhere.report(false));
+
+        assertThat(gone).containsExactly(OF_NEIGHBOUR);
+        assertThat(clients.alive(OF_SHOP)).isTrue();
+    }
+
+    /** A rolling update: its calls tell the user, its reports do not. */
+    @Test
+    void whatAnOlderReplicaReportsHoldsForTheClientOfEachUser() {
+        clients.touch(OF_SHOP, first);
+        pass(100);
+        clients.merge(ClientReport.newBuilder()
+                .addSeen(ClientSighting.newBuilder().setClientId("c1"))
+                .build());
+        pass(100);
+        assertThat(clients.alive(OF_SHOP)).isTrue();
+
+        clients.merge(ClientReport.newBuilder().addGone("c1").build());
+        assertThat(gone).containsExactly(OF_SHOP);
+    }
+
+    /** It keeps the messages that it works on. */
+    @Test
+    void aClientThatHasGotAUserIsNotGone() {
+        clients.touch("c1", first);
+        pass(100);
+        clients.touch(OF_SHOP, first);
+        pass(50);
+        assertThat(gone).isEmpty();
+        assertThat(clients.alive("c1")).isTrue();
+
+        clients.gone(OF_SHOP);
+        assertThat(clients.alive("c1")).isFalse();
+    }
+
+    /** The other replica tells once a second whom it has seen. */
+    @Test
+    void aLateReportOfItsLastCallDoesNotBringAClientBack() {
+        clients.touch("c1", first);
+        clients.ended("c1", first);
+        nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+
+        clients.merge(ClientReport.newBuilder()
+                .addSeen(ClientSighting.newBuilder().setClientId("c1").setAgeMillis(999))
+                .build());
+        pass(20);
+
+        assertThat(gone).containsExactly("c1");
+    }
+
+    @Test
+    void whatAClientSaidAtItsEndIsKnownAfterItsConnectionEnded() {
+        clients.touch("c1", first);
+        clients.gone("c1");
+        clients.ended("c1", first);
+        clients.touch("c2", second);
+        clients.ended("c2", second);
+        pass(20);
+
+        assertThat(clients.saidGoodbye("c1")).isTrue();
+        assertThat(clients.saidGoodbye("c2")).isFalse();
+    }
+
+    @Test
+    void aClientThatWentToAnotherReplicaAndSaidGoodbyeThereDidSo() {
+        clients.touch("c1", first);
+        clients.ended("c1", first);
+        pass(20);
+        clients.merge(ClientReport.newBuilder()
+                .addSeen(ClientSighting.newBuilder().setClientId("c1"))
+                .build());
+        clients.merge(ClientReport.newBuilder().addGone("c1").build());
+
+        assertThat(clients.saidGoodbye("c1")).isTrue();
+    }
+
+    @Test
+    void anotherConnectionKeepsAClientAlive() {
+        clients.touch("c1", first);
+        clients.touch("c1", second);
+
+        clients.ended("c1", first);
+        pass(60);
+
+        assertThat(gone).isEmpty();
+    }
+
+    @Test
+    void whoeverComesBackOrIsHeardOfElsewhereIsAlive() {
+        clients.touch("back", first);
+        clients.touch("elsewhere", first);
+        clients.ended("back", first);
+        clients.ended("elsewhere", first);
+        pass(5);
+
+        clients.touch("back", second);
+        clients.touch("elsewhere");
+        pass(60);
+
+        assertThat(gone).isEmpty();
+    }
+
+    /** It talks to another replica since, which will tell. */
+    @Test
+    void whatWasDecidedByAFollowerSaysNothingToANewLeader() {
+        clients.touch("c1", first);
+        clients.ended("c1", first);
+        pass(20);
+        assertThat(clients.alive("c1")).isFalse();
+
+        clients.beganToLead();
+
+        assertThat(clients.alive("c1")).isTrue();
+    }
+
+    /** Streams from other replicas end when this one loses the lead, and their clients live on. */
+    @Test
+    void whatEndedBeforeTheLeadBeganSaysNothing() {
+        clients.touch("c1", first);
+        clients.ended("c1", first);
+        pass(5);
+
+        clients.beganToLead();
+        pass(60);
+
+        assertThat(gone).isEmpty();
+        assertThat(clients.alive("c1")).isTrue();
+    }
+
+    /** The registry of a leader that hears of clients by reports. */
+    private final class Leader {
+        private final WorkingMemory.Account memory;
+        private final ClientRegistry heard;
+
+        Leader(int memoryBytes) {
+            memory = new WorkingMemory(memoryBytes).of(Use.SUBSCRIPTIONS);
+            heard = new ClientRegistry(nanos::get, memory);
+            heard.beganToLead();
+        }
+
+        ClientReport hear(boolean everything) {
+            ClientReport report = clients.report(everything);
+            heard.merge(report);
+            return report;
+        }
+
+        Optional<Set<Filter>> filters() {
+            return heard.filters("g", "t1");
+        }
+    }
+
+    private void subscribe(String clientId, int topics, String condition) {
+        clients.seen(clientId, ClientType.PUSH_CONSUMER, "g");
+        List<SubscriptionEntry> entries = new ArrayList<>();
+        for (int i = 1; i <= topics; i++) {
+            entries.add(SubscriptionEntry.newBuilder()
+                    .setTopic(Resource.newBuilder().setName("t" + i))
+                    .setExpression(FilterExpression.newBuilder()
+                            .setType(FilterType.SQL)
+                            .setExpression(condition + i))
+                    .build());
+        }
+        clients.subscribed(clientId, entries);
+    }
+
+    @Test
+    void aLeaderHearsAListWhenItChanges() {
+        Leader leader = new Leader(MEMORY_BYTES);
+        subscribe("c1", 3, "a = ");
+        assertThat(leader.hear(true).getSeen(0).getSubscriptionsCount()).isEqualTo(3);
+        nanos.addAndGet(ClientRegistry.GRACE.toNanos());
+        assertThat(leader.filters()).contains(Set.of(Filter.ofSql("a = 1")));
+
+        subscribe("c1", 3, "a = ");
+        ClientReport alive = leader.hear(false);
+        assertThat(alive.getSeen(0).getSubscriptionsCount()).isZero();
+        assertThat(leader.filters()).contains(Set.of(Filter.ofSql("a = 1")));
+
+        subscribe("c1", 1, "b = ");
+        leader.hear(false);
+        assertThat(leader.filters()).contains(Set.of(Filter.ofSql("b = 1")));
+        assertThat(leader.heard.filters("g", "t2")).contains(Set.of());
+    }
+
+    @Test
+    void anOperatorSeesWhoseFilterIsRefusedAndWhy() {
+        Leader leader = new Leader(MEMORY_BYTES);
+        subscribe("good", 2, "a = ");
+        subscribe("bad", 2, "a > 5 b = ");
+        leader.hear(true);
+
+        assertThat(leader.heard.refusedFilters("g"))
+                .containsExactly(
+                        new RefusedFilter(
+                                "bad",
+                                "t1",
+                                true,
+                                "a > 5 b = 1",
+                                "expected AND, OR or the end, found 'b', at character 7"),
+                        new RefusedFilter(
+                                "bad",
+                                "t2",
+                                true,
+                                "a > 5 b = 2",
+                                "expected AND, OR or the end, found 'b', at character 7"));
+        assertThat(leader.heard.refusedFilters("other")).isEmpty();
+
+        subscribe("many", 2 * ClientRegistry.REFUSED_MAX, "NULL = ");
+        leader.hear(false);
+        assertThat(leader.heard.refusedFilters("g")).hasSize(ClientRegistry.REFUSED_MAX);
+        leader.heard.gone("bad");
+        leader.heard.gone("many");
+        assertThat(leader.heard.refusedFilters("g")).isEmpty();
+    }
+
+    /**
+     * It would else know the client by a sign of life alone, take it for one without a group, and pass over what it
+     * wants.
+     */
+    @Test
+    void aLeaderThatForgotASilentClientHearsItsListWithTheNextSignOfLife() {
+        Leader leader = new Leader(MEMORY_BYTES);
+        subscribe("c1", 1, "a = ");
+        leader.hear(true);
+        nanos.addAndGet(ClientRegistry.EXPIRY.toNanos() - 1);
+        clients.touch("c1");
+        nanos.addAndGet(1);
+        leader.heard.expire();
+        assertThat(leader.heard.alive("c1")).isFalse();
+
+        leader.hear(false);
+
+        assertThat(leader.filters()).contains(Set.of(Filter.ofSql("a = 1")));
+    }
+
+    @Test
+    void equalListsAndFiltersAreKeptOnce() {
+        subscribe("c1", 100, "a = ");
+        long one = memory.bytes();
+        assertThat(one).isPositive();
+
+        for (int i = 2; i < 100; i++) {
+            subscribe("c" + i, 100, "a = ");
+        }
+        assertThat(memory.bytes()).isEqualTo(one);
+        subscribe("other", 99, "a = ");
+        assertThat(memory.bytes()).as("another list of the same filters").isBetween(one + 1, one + one / 2);
+
+        clients.publishes("c1", List.of(Resource.newBuilder().setName("t").build()));
+        nanos.addAndGet(ClientRegistry.EXPIRY.toNanos());
+        clients.expire();
+        assertThat(memory.bytes()).isZero();
+    }
+
+    /** A filter that is not known may want anything: no message may be passed over. */
+    @Test
+    void whoseListFindsNoRoomMayWantEverythingUntilThereIsRoom() {
+        Leader leader = new Leader(MEMORY_BYTES / 10);
+        subscribe("small", 1, "a = ");
+        subscribe("large", 200, "b = ");
+        leader.hear(true);
+        nanos.addAndGet(ClientRegistry.GRACE.toNanos());
+        assertThat(leader.filters()).isEmpty();
+        assertThat(leader.memory.bytes()).isBetween(1L, 2_000L);
+
+        leader.memory.giveBack(MEMORY_BYTES);
+        nanos.addAndGet(ClientRegistry.TOLD_AGAIN.toNanos());
+        clients.touch("large");
+        clients.touch("small");
+        leader.hear(false);
+
+        assertThat(leader.filters()).contains(Set.of(Filter.ofSql("a = 1"), Filter.ofSql("b = 1")));
+    }
+
+    /** A leader reads a report on the threads that carry heartbeats. */
+    @Test
+    void listsThatMakeAReportLongFollowWithTheNextOnes() {
+        ClientRegistry many = new ClientRegistry(nanos::get, new WorkingMemory(1 << 30).of(Use.SUBSCRIPTIONS));
+        for (int client = 0; client < 100; client++) {
+            String clientId = "c" + client;
+            many.seen(clientId, ClientType.PUSH_CONSUMER, "g" + client);
+            many.subscribed(
+                    clientId,
+                    IntStream.range(0, 1_000)
+                            .mapToObj(topic -> SubscriptionEntry.newBuilder()
+                                    .setTopic(Resource.newBuilder().setName("topic-" + topic))
+                                    .setExpression(FilterExpression.newBuilder().setExpression(clientId))
+                                    .build())
+                            .toList());
+        }
+        Set<String> told = new HashSet<>();
+        int reports = 0;
+        while (told.size() < 100) {
+            nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+            ClientReport report = many.report(reports == 0);
+            reports++;
+            assertThat(report.getSerializedSize()).isLessThan(1_200_000);
+            assertThat(report.getSeenList())
+                    .isNotEmpty()
+                    .allMatch(seen -> !seen.getGroup().isEmpty());
+            report.getSeenList().stream()
+                    .filter(ClientSighting::getSubscriptionsKnown)
+                    .forEach(seen -> told.add(seen.getClientId()));
+        }
+        assertThat(reports).isBetween(2, 5);
+        assertThat(many.report(false).getSeenList()).isEmpty();
+    }
+
+    private static final ClientProgram GO = new ClientProgram("GO", "5.1.0", "10.0.0.7:41234", "shop");
+
+    private static SeenClient only(ClientRegistry registry) {
+        List<SeenClient> listed = registry.list("", 10, "");
+        assertThat(listed).hasSize(1);
+        return listed.get(0);
+    }
+
+    @Test
+    void operatorsSeeWhatAClientOfAnotherReplicaDoes() {
+        ClientRegistry follower = new ClientRegistry(2, nanos::get, memory);
+        follower.seen("p1", ClientType.PRODUCER, "");
+        follower.subscribed("p1", List.of());
+        follower.publishes("p1", List.of(Resource.newBuilder().setName("orders").build()));
+        follower.described("p1", GO);
+
+        clients.merge(follower.report(true));
+        nanos.addAndGet(Duration.ofSeconds(3).toNanos());
+
+        SeenClient seen = only(clients);
+        assertThat(seen.type()).isEqualTo(ClientType.PRODUCER);
+        assertThat(seen.topics().names()).containsExactly("orders");
+        assertThat(seen.program()).isEqualTo(GO);
+        assertThat(seen.replica()).isEqualTo(2);
+        assertThat(seen.silent()).isEqualTo(Duration.ofSeconds(3));
+        assertThat(seen.end()).isEqualTo(SeenClient.End.NONE);
+    }
+
+    @Test
+    void operatorsSeeForAnHourWhoLeftAndHow() {
+        clients.seen("c1", ClientType.PUSH_CONSUMER, "g1");
+        clients.touch("c1", first);
+        clients.gone("c1");
+        clients.seen("c2", ClientType.PUSH_CONSUMER, "g2");
+        clients.touch("c2", second);
+        clients.ended("c2", second);
+        pass(600);
+
+        assertThat(clients.list("", 10, ""))
+                .extracting(SeenClient::clientId, SeenClient::end)
+                .containsExactly(tuple("c1", SeenClient.End.GOODBYE), tuple("c2", SeenClient.End.SILENCE));
+        assertThat(clients.list("", 10, "g1"))
+                .singleElement()
+                .satisfies(client -> assertThat(client.left()).isEqualTo(Duration.ofMinutes(10)));
+        pass(3600);
+        assertThat(clients.list("", 10, "")).isEmpty();
+    }
+
+    @Test
+    void whatOnlyAskedForARouteIsNotListed() {
+        clients.touch("c1", first);
+        assertThat(clients.list("", 10, "")).isEmpty();
+
+        clients.ended("c1", first);
+        pass(20);
+
+        assertThat(clients.list("", 10, "")).isEmpty();
+    }
+
+    @Test
+    void aClientThatCameBackIsThere() {
+        clients.seen("c1", ClientType.PUSH_CONSUMER, "g1");
+        clients.gone("c1");
+        clients.seen("c1", ClientType.PUSH_CONSUMER, "g1");
+
+        assertThat(only(clients).end()).isEqualTo(SeenClient.End.NONE);
+    }
+
+    /** Only a leader hears of clients that went on elsewhere. */
+    @Test
+    void aNewLeaderDoesNotSayThatClientsOfOthersFellSilent() {
+        clients.seen("c1", ClientType.PUSH_CONSUMER, "g1");
+        clients.touch("c1", first);
+        clients.ended("c1", first);
+        pass(20);
+        assertThat(only(clients).end()).isEqualTo(SeenClient.End.SILENCE);
+
+        clients.beganToLead();
+
+        assertThat(clients.list("", 10, "")).isEmpty();
+    }
+
+    @Test
+    void manyClientsAreListedInPages() {
+        IntStream.range(0, 25_000).forEach(i -> clients.seen("c" + i, ClientType.PRODUCER, ""));
+        Set<String> listed = new HashSet<>();
+        String after = "";
+        for (List<SeenClient> page = clients.list(after, 1000, "");
+                !page.isEmpty();
+                page = clients.list(after, 1000, "")) {
+            page.forEach(client -> listed.add(client.clientId()));
+            after = page.get(page.size() - 1).clientId();
+        }
+
+        assertThat(listed).hasSize(25_000);
+    }
+
+    @Test
+    void theFiltersOfOneUserLeaveMemoryForThoseOfOthers() {
+        Leader leader = new Leader(400_000);
+        for (int i = 0; i < 100; i++) {
+            subscribe(ClientKey.of("greedy", "c" + i), 5, "a" + i + " = ");
+        }
+        leader.hear(true);
+        long ofGreedy = leader.memory.bytes();
+
+        subscribe(ClientKey.of("modest", "c"), 20, "b = ");
+        leader.hear(false);
+
+        assertThat(ofGreedy).isBetween(90_000L, 100_000L);
+        assertThat(leader.memory.bytes()).isGreaterThan(ofGreedy + 10_000);
+    }
+}

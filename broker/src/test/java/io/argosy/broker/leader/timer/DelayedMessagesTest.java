@@ -1,0 +1,993 @@
+package io.argosy.broker.leader.timer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import com.google.protobuf.Timestamp;
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderUnderTest.Answer;
+import io.argosy.broker.leader.core.Access;
+import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.leader.core.LeaderCall;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.TopicUse;
+import io.argosy.broker.leader.core.WorkingMemory;
+import io.argosy.broker.leader.core.WorkingMemory.Use;
+import io.argosy.broker.leader.publish.CompactBatches;
+import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.HoldCompact;
+import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.broker.state.pending.WaitingMessage;
+import io.argosy.broker.state.pending.WaitingMessages;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.proto.v1.ClientReport;
+import io.argosy.proto.v1.EndTransactionsRequest;
+import io.argosy.proto.v1.EndTransactionsResponse;
+import io.argosy.proto.v1.ProducerQuestion;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.EndTransactionRequest;
+import io.argosy.proto.v2.EndTransactionResponse;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.RecallMessageRequest;
+import io.argosy.proto.v2.RecallMessageResponse;
+import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SendMessageResponse;
+import io.argosy.proto.v2.Status;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.proto.v2.TransactionResolution;
+import io.argosy.raft.Entry;
+import io.argosy.wire.batch.CompactBatch;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Messages that wait for their time or their transaction, on the real state machine and under virtual time. */
+class DelayedMessagesTest implements Leadership {
+
+    private InMemoryStateStore store = new InMemoryStateStore();
+    private LeaderUnderTest leader = new LeaderUnderTest(store);
+    private final List<Task> tasks = new ArrayList<>();
+    private final List<Runnable> leadershipListeners = new ArrayList<>();
+    private long tasksGiven;
+    private long term = 1;
+    private boolean leads = true;
+    private boolean clockIsCompared = true;
+
+    private record Task(long atMillis, long number, Runnable run) {}
+
+    int level() {
+        return Feature.LEVEL_KNOWN;
+    }
+
+    private DelayedMessagesTest raise() {
+        leader.commit(new RaiseLevel(1, level()));
+        begin();
+        return this;
+    }
+
+    /** The time is the clock of {@link LeaderUnderTest}. */
+    private void begin() {
+        DueMessages made = new DueMessages(
+                leader.proposals,
+                this,
+                leader.waiting,
+                leader.bodies,
+                leader.features,
+                leader.clock,
+                () -> clockIsCompared,
+                () -> 0,
+                timer());
+        assertThat(made).isNotNull();
+        pass(0);
+    }
+
+    private Timer timer() {
+        return new Timer() {
+            @Override
+            public void execute(Runnable task) {
+                after(0, task);
+            }
+
+            @Override
+            public Runnable after(long millis, Runnable task) {
+                Task made = new Task(leader.nowMillis.get() + millis, tasksGiven++, task);
+                tasks.add(made);
+                return () -> tasks.remove(made);
+            }
+
+            @Override
+            public void close() {
+                tasks.clear();
+            }
+        };
+    }
+
+    private void pass(long millis) {
+        long end = leader.nowMillis.get() + millis;
+        while (true) {
+            Optional<Task> next = tasks.stream()
+                    .filter(task -> task.atMillis <= end)
+                    .min(java.util.Comparator.comparingLong(Task::atMillis).thenComparingLong(Task::number));
+            if (next.isEmpty()) {
+                leader.nowMillis.set(end);
+                return;
+            }
+            tasks.remove(next.get());
+            leader.nowMillis.set(Math.max(leader.nowMillis.get(), next.get().atMillis));
+            next.get().run.run();
+        }
+    }
+
+    /** Another replica leads, with what the log says. */
+    private void failOver() {
+        long now = leader.nowMillis.get();
+        tasks.clear();
+        leadershipListeners.clear();
+        store = store.crash();
+        leader = new LeaderUnderTest(store, leader.raft.entries());
+        leader.nowMillis.set(now);
+        term++;
+        begin();
+    }
+
+    private static Message.Builder halfMessage(String id) {
+        return Message.newBuilder()
+                .setTopic(Resource.newBuilder().setName("bills"))
+                .setSystemProperties(
+                        SystemProperties.newBuilder().setMessageId(id).setMessageType(MessageType.TRANSACTION))
+                .setBody(ByteString.copyFromUtf8("body of " + id));
+    }
+
+    private String half(String id) {
+        return half(halfMessage(id));
+    }
+
+    private String half(Message.Builder message) {
+        SendMessageResponse response =
+                leader.send(SendMessageRequest.newBuilder().addMessages(message).build());
+        assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
+        assertThat(response.getEntries(0).getRecallHandle()).isEmpty();
+        return response.getEntries(0).getTransactionId();
+    }
+
+    private Code end(String transactionId, TransactionResolution resolution) {
+        return parsed(EndTransactionResponse.parser(), handled(single(), request(transactionId, resolution)))
+                .getStatus()
+                .getCode();
+    }
+
+    private EndTransaction single() {
+        return new EndTransaction(
+                new TransactionEnds("g1", leader.proposals, leader.waiting, leader.bodies, leader.clock, Runnable::run),
+                new TopicUse(leader.topics, Access.OPEN));
+    }
+
+    private static EndTransactionRequest request(String transactionId, TransactionResolution resolution) {
+        return EndTransactionRequest.newBuilder()
+                .setTransactionId(transactionId)
+                .setResolution(resolution)
+                .build();
+    }
+
+    private static <Q> ByteString handled(LeaderCall.OfRequest<Q> call, Q request) {
+        Answer answer = new Answer();
+        call.handle(new CallContext("c", "JAVA", "5", "", "grpc-java", 0), request, answer);
+        assertThat(answer.bytes()).isNotEmpty();
+        return answer.bytes().get(0);
+    }
+
+    private static <T> T parsed(Parser<T> parser, ByteString bytes) {
+        try {
+            return parser.parseFrom(bytes);
+        } catch (InvalidProtocolBufferException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    @Test
+    void transactionsThatEndInOneCallEndEachForItself() {
+        raise();
+        List<String> ids = List.of(half("a"), half("b"), half("c"));
+
+        EndTransactionsResponse answer = parsed(
+                EndTransactionsResponse.parser(),
+                handled(
+                        new EndTransactions(single()),
+                        EndTransactionsRequest.newBuilder()
+                                .addEnds(request(ids.get(0), TransactionResolution.COMMIT))
+                                .addEnds(request(ids.get(0), TransactionResolution.COMMIT))
+                                .addEnds(request(ids.get(1), TransactionResolution.ROLLBACK))
+                                .addEnds(request("M1", TransactionResolution.COMMIT))
+                                .addEnds(request(ids.get(2), TransactionResolution.COMMIT))
+                                .build()));
+
+        assertThat(answer.getResultsList())
+                .extracting(Status::getCode)
+                .containsExactly(Code.OK, Code.OK, Code.OK, Code.INVALID_TRANSACTION_ID, Code.OK);
+        assertThat(delivered()).containsExactlyInAnyOrder("a", "c");
+    }
+
+    /** Some clients send each end to the address that they were started with. */
+    @Test
+    void anEndForAnotherGroupOrTopicEndsNothingHere() {
+        raise();
+        RecallHandle open = RecallHandle.decode(half("a")).orElseThrow();
+        List<RecallHandle> others = List.of(
+                new RecallHandle("g2", open.topicId(), open.dueMillis(), open.ticket(), "b"),
+                new RecallHandle("g1", open.topicId() + 1, open.dueMillis(), open.ticket(), "b"));
+
+        for (RecallHandle other : others) {
+            assertThat(end(other.encode(), TransactionResolution.COMMIT)).isEqualTo(Code.INVALID_TRANSACTION_ID);
+            assertThat(end(other.encode(), TransactionResolution.ROLLBACK)).isEqualTo(Code.INVALID_TRANSACTION_ID);
+        }
+
+        assertThat(delivered()).isEmpty();
+        assertThat(end(open.encode(), TransactionResolution.COMMIT)).isEqualTo(Code.OK);
+        assertThat(delivered()).containsExactly("a");
+    }
+
+    /** Those that come while two rounds are under way share an entry, and nothing is delivered twice. */
+    @Test
+    void endsThatComeTogetherShareEntries() {
+        raise();
+        List<String> ids = IntStream.range(0, 100).mapToObj(i -> half("m" + i)).toList();
+        List<Runnable> tasks = new ArrayList<>();
+        TransactionEnds ends =
+                new TransactionEnds("g1", leader.proposals, leader.waiting, leader.bodies, leader.clock, tasks::add);
+        List<TransactionEnds.Ended> answers = new ArrayList<>();
+        long before = leader.raft.status().lastIndex();
+
+        for (String id : ids) {
+            ends.end(RecallHandle.decode(id).orElseThrow(), true, answers::add);
+        }
+        while (!tasks.isEmpty()) {
+            tasks.remove(0).run();
+        }
+
+        assertThat(answers).hasSize(100).containsOnly(TransactionEnds.Ended.DONE);
+        assertThat(delivered()).hasSize(100).doesNotHaveDuplicates();
+        assertThat(leader.raft.status().lastIndex() - before).isLessThan(20);
+
+        long ended = leader.raft.status().lastIndex();
+        pass(Duration.ofMinutes(11).toMillis());
+        assertThat(leader.waiting.nextTime(0))
+                .as("when something is to be done")
+                .isEmpty();
+        assertThat(leader.raft.status().lastIndex() - ended).isLessThan(10);
+    }
+
+    @Test
+    void aHalfMessageIsSeenOnceItsTransactionIsCommittedAndElseNever() {
+        raise();
+        String committed = half("committed");
+        String rolledBack = half("rolled back");
+        String open = half("open");
+        pass(1000);
+        failOver();
+        assertThat(delivered()).isEmpty();
+
+        assertThat(end(committed, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
+        assertThat(end(rolledBack, TransactionResolution.ROLLBACK)).isEqualTo(Code.OK);
+        assertThat(end(open, TransactionResolution.TRANSACTION_RESOLUTION_UNSPECIFIED))
+                .isEqualTo(Code.OK);
+        failOver();
+        assertThat(end(committed, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
+        assertThat(end(committed, TransactionResolution.ROLLBACK)).isEqualTo(Code.INVALID_TRANSACTION_ID);
+        assertThat(end(rolledBack, TransactionResolution.ROLLBACK)).isEqualTo(Code.OK);
+        assertThat(end(rolledBack, TransactionResolution.COMMIT)).isEqualTo(Code.INVALID_TRANSACTION_ID);
+        assertThat(end("M1", TransactionResolution.COMMIT)).isEqualTo(Code.INVALID_TRANSACTION_ID);
+
+        assertThat(delivered()).containsExactly("committed");
+        assertThat(leader.waiting.totals().messages()).isEqualTo(1);
+        pass(Duration.ofHours(25).toMillis());
+        assertThat(leader.waiting.nextTime(0)).isEmpty();
+        assertThat(end(open, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
+        assertThat(delivered()).containsExactlyInAnyOrder("committed", "open");
+    }
+
+    /** Its producer gives a transaction up when it hears that there is none. */
+    @Test
+    void aNewLeaderLooksAgainBeforeItSaysThatThereIsNoSuchTransaction() {
+        raise();
+        RecallHandle id = RecallHandle.decode(half("a")).orElseThrow();
+        List<Entry> log = leader.raft.entries();
+        LeaderUnderTest elected = new LeaderUnderTest(new InMemoryStateStore(), log.subList(0, log.size() - 1));
+        Queue<Runnable> work = new ArrayDeque<>();
+        List<TransactionEnds.Ended> answers = new ArrayList<>();
+
+        new TransactionEnds("g1", elected.proposals, elected.waiting, elected.bodies, elected.clock, work::add)
+                .end(id, true, answers::add);
+        work.remove().run();
+        elected.machine.apply(log.subList(log.size() - 1, log.size()));
+        while (!work.isEmpty()) {
+            work.remove().run();
+        }
+
+        assertThat(answers).as("so that the call is made again").containsExactly(TransactionEnds.Ended.NOT_LEADER);
+    }
+
+    private final WorkingMemory memory = new WorkingMemory(4 << 20);
+
+    private OrphanChecks checks() {
+        return new OrphanChecks(
+                "g1",
+                this,
+                leader.waiting,
+                leader.bodies,
+                leader.topics,
+                new DeliveryEncoder("h"),
+                memory.of(Use.PRODUCER_QUESTIONS),
+                leader.clock,
+                timer());
+    }
+
+    private List<ProducerQuestion> questions(OrphanChecks checks, ClientReport.Builder report) {
+        List<ProducerQuestion> questions = new ArrayList<>();
+        checks.next(report.build(), questions::addAll);
+        pass(0);
+        return questions;
+    }
+
+    /** A replica with producers of these topics, which got the questions of these numbers. */
+    private static ClientReport.Builder report(List<String> topics, List<Long> asked) {
+        return ClientReport.newBuilder()
+                .setTellsAsked(true)
+                .addAllProducerTopics(topics)
+                .addAllAsked(asked);
+    }
+
+    private static List<Long> numbers(List<ProducerQuestion> questions) {
+        return questions.stream().map(ProducerQuestion::getNumber).toList();
+    }
+
+    private WaitingMessage waiting(long ticket) {
+        return leader.waiting.find(ticket).orElseThrow();
+    }
+
+    @Test
+    void aQuestionGoesToAReplicaWithAProducerOfTheUser() {
+        raise();
+        OrphanChecks checks = checks();
+        leader.user = "shop";
+        half("a");
+        leader.user = "";
+        half("b");
+        pass(7_000);
+
+        ClientReport.Builder elsewhere = report(List.of("bills"), List.of());
+        elsewhere.addProducersBuilder().setTopic("bills").addUsers("neighbour");
+        assertThat(questions(checks, elsewhere))
+                .extracting(ProducerQuestion::getUser)
+                .as("of a client without an access key")
+                .containsExactly("");
+        pass(1);
+        ClientReport.Builder here = report(List.of("bills"), List.of());
+        here.addProducersBuilder().setTopic("bills").addUsers("neighbour").addUsers("shop");
+        assertThat(questions(checks, here))
+                .extracting(ProducerQuestion::getUser)
+                .containsExactly("shop");
+    }
+
+    /** Fifteen times; then it waits for an operator. */
+    @Test
+    void producersAreAskedHowATransactionEnded() throws InvalidProtocolBufferException {
+        raise();
+        OrphanChecks checks = checks();
+        String id = half("a");
+        long begin = leader.nowMillis.get();
+        List<Long> asked = new ArrayList<>();
+        List<Long> numbers = List.of();
+        for (int second = 0; second < 3600; second++) {
+            List<ProducerQuestion> questions = questions(checks, report(List.of("bills"), numbers));
+            numbers = numbers(questions);
+            for (ProducerQuestion question : questions) {
+                asked.add(leader.nowMillis.get() - begin);
+                assertThat(question.getTopic()).isEqualTo("bills");
+                RecoverOrphanedTransactionCommand command =
+                        TelemetryCommand.parseFrom(question.getCommand()).getRecoverOrphanedTransactionCommand();
+                assertThat(command.getTransactionId()).isEqualTo(id);
+                assertThat(command.getMessage().getBody().toStringUtf8()).isEqualTo("body of a");
+            }
+            pass(1000);
+        }
+
+        assertThat(asked).hasSize(OrphanChecks.CHECKS);
+        assertThat(asked.get(0)).isEqualTo(OrphanChecks.FIRST_MILLIS);
+        assertThat(asked.get(1) - asked.get(0)).isBetween(OrphanChecks.NEXT_MILLIS, OrphanChecks.NEXT_MILLIS + 1000);
+        assertThat(memory.of(Use.PRODUCER_QUESTIONS).bytes()).isZero();
+        assertThat(end(id, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
+    }
+
+    private static Message.Builder immune(String id, String seconds) {
+        return halfMessage(id).putUserProperties(CheckImmunity.PROPERTY, seconds);
+    }
+
+    private static Message checked(ProducerQuestion question) {
+        return parsed(TelemetryCommand.parser(), question.getCommand())
+                .getRecoverOrphanedTransactionCommand()
+                .getMessage();
+    }
+
+    @Test
+    void theFirstCheckWaitsForTheImmunityOfItsMessageAlsoAfterAFailover() {
+        raise();
+        OrphanChecks checks = checks();
+        long ticket = RecallHandle.decode(half(immune("property", "100")))
+                .orElseThrow()
+                .ticket();
+        Message.Builder withField = halfMessage("field");
+        withField
+                .getSystemPropertiesBuilder()
+                .getOrphanedTransactionRecoveryDurationBuilder()
+                .setSeconds(45);
+        half(withField);
+        half(immune("shorter", "1"));
+        half(immune("negative", "-1"));
+        half(immune("no number", "soon"));
+        half(immune("huge", Long.toString(Long.MAX_VALUE)));
+        assertThat(checks.nextCheckMillis(waiting(ticket))).isEqualTo(100_000);
+
+        Map<String, Integer> firstSeconds = new HashMap<>();
+        List<String> counts = new ArrayList<>();
+        List<Long> asked = List.of();
+        for (int second = 0; second < 200; second++) {
+            if (second == 40) {
+                term++;
+            }
+            List<ProducerQuestion> questions = questions(checks, report(List.of("bills"), asked));
+            asked = numbers(questions);
+            for (ProducerQuestion question : questions) {
+                firstSeconds.putIfAbsent(checked(question).getSystemProperties().getMessageId(), second);
+                if (question.getNumber() == ticket) {
+                    counts.add(checked(question).getUserPropertiesOrThrow(OrphanChecks.CHECK_TIMES));
+                }
+            }
+            pass(1000);
+        }
+
+        assertThat(firstSeconds)
+                .isEqualTo(Map.of("property", 100, "field", 45, "shorter", 6, "negative", 6, "no number", 6));
+        assertThat(counts).containsExactly("1", "2", "3", "4");
+    }
+
+    @Test
+    void aTransactionThatEndsDuringItsImmunityFreesItsMemory() {
+        raise();
+        OrphanChecks checks = checks();
+        String id = half(immune("a", "900"));
+        pass(OrphanChecks.FIRST_MILLIS);
+        assertThat(questions(checks, report(List.of("bills"), List.of()))).isEmpty();
+        assertThat(memory.of(Use.PRODUCER_QUESTIONS).bytes()).isPositive();
+
+        assertThat(end(id, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
+        pass(OrphanChecks.NEXT_MILLIS);
+
+        assertThat(questions(checks, report(List.of("bills"), List.of()))).isEmpty();
+        assertThat(memory.of(Use.PRODUCER_QUESTIONS).bytes()).isZero();
+    }
+
+    @Test
+    void manyImmuneTransactionsTakeBoundedMemoryAndDelayNoOtherTopic() {
+        raise();
+        OrphanChecks checks = checks();
+        int count = OpenTransactions.IMMUNE_MAX + 10;
+        SendMessageRequest.Builder many = SendMessageRequest.newBuilder();
+        for (int i = 0; i < count; i++) {
+            many.addMessages(immune("m" + i, "20"));
+        }
+        assertThat(leader.send(many.build()).getStatus().getCode()).isEqualTo(Code.OK);
+        half(halfMessage("other").setTopic(Resource.newBuilder().setName("others")));
+        pass(OrphanChecks.FIRST_MILLIS);
+        List<String> topics = List.of("bills", "others");
+
+        assertThat(questions(checks, report(topics, List.of()))).isEmpty();
+        assertThat(questions(checks, report(topics, List.of())))
+                .extracting(ProducerQuestion::getTopic)
+                .containsExactly("others");
+        assertThat(memory.of(Use.PRODUCER_QUESTIONS).bytes())
+                .isEqualTo((OpenTransactions.IMMUNE_MAX + 1L) * OpenTransactions.TRANSACTION_BYTES);
+
+        pass(20_000);
+        List<Long> all = new ArrayList<>();
+        List<Long> asked = List.of();
+        do {
+            asked = numbers(questions(checks, report(List.of("bills"), asked)));
+            all.addAll(asked);
+        } while (!asked.isEmpty());
+        assertThat(all).hasSize(count).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void theOpenTransactionsOfOneUserDelayNoCheckOfAnother() {
+        raise();
+        WorkingMemory.Account account = memory.of(Use.PRODUCER_QUESTIONS);
+        account.takeAnyway(memory.maxBytes() / 2 - 10L * OpenTransactions.TRANSACTION_BYTES);
+        OrphanChecks checks = checks();
+        leader.user = "greedy";
+        for (int i = 0; i < 20; i++) {
+            half("m" + i);
+        }
+        leader.user = "modest";
+        half(halfMessage("other").setTopic(Resource.newBuilder().setName("others")));
+        pass(OrphanChecks.FIRST_MILLIS);
+
+        assertThat(questions(checks, report(List.of("bills", "others"), List.of())))
+                .extracting(ProducerQuestion::getUser)
+                .containsExactly("greedy", "greedy", "greedy", "greedy", "greedy", "modest");
+    }
+
+    @Test
+    void onlyWhatAProducerGotCountsAsAsked() {
+        raise();
+        OrphanChecks checks = checks();
+        half("a");
+        pass(Duration.ofMinutes(20).toMillis());
+        assertThat(questions(checks, report(List.of("others"), List.of()))).isEmpty();
+        List<ProducerQuestion> given = questions(checks, report(List.of("bills"), List.of()));
+        assertThat(given)
+                .as("its producers were away for longer than all questions take")
+                .hasSize(1);
+        long ticket = given.get(0).getNumber();
+        assertThat(checks.checks(waiting(ticket))).isZero();
+        assertThat(questions(checks, report(List.of("bills"), List.of())))
+                .as("another replica has it")
+                .isEmpty();
+
+        pass(10_000);
+        assertThat(numbers(questions(checks, report(List.of("bills"), List.of()))))
+                .as("that one has died, or its producer did not read")
+                .containsExactly(ticket);
+        assertThat(checks.checks(waiting(ticket))).isZero();
+        assertThat(questions(checks, report(List.of("bills"), List.of(ticket)))).isEmpty();
+        questions(checks, report(List.of(), List.of(ticket)));
+        assertThat(checks.checks(waiting(ticket))).as("told twice").isEqualTo(1);
+        assertThat(checks.nextCheckMillis(waiting(ticket))).isEqualTo(OrphanChecks.NEXT_MILLIS);
+    }
+
+    /** Even if there is no room to remember all of them at once, and with messages that would fill any heap. */
+    @Test
+    void eachTransactionIsAskedAboutThoughLittleMemoryIsLeft() {
+        raise();
+        int room = (int) (memory.maxBytes() / 2 / OpenTransactions.TRANSACTION_BYTES);
+        memory.of(Use.PRODUCER_QUESTIONS).takeAnyway((room - 10L) * OpenTransactions.TRANSACTION_BYTES);
+        OrphanChecks checks = checks();
+        Map<Long, String> open = new HashMap<>();
+        for (int i = 0; i < 50; i++) {
+            String id = half("m" + i);
+            open.put(RecallHandle.decode(id).orElseThrow().ticket(), id);
+        }
+        pass(OrphanChecks.FIRST_MILLIS);
+
+        List<Long> numbers = List.of();
+        for (int i = 0; i < 100 && !open.isEmpty(); i++) {
+            numbers = numbers(questions(checks, report(List.of("bills"), numbers)));
+            assertThat(numbers).hasSizeLessThanOrEqualTo(10);
+            numbers.forEach(ticket -> end(String.valueOf(open.remove(ticket)), TransactionResolution.COMMIT));
+            pass(OrphanChecks.NEXT_MILLIS);
+        }
+
+        assertThat(open).isEmpty();
+    }
+
+    @Test
+    void aLongListGoesInAnswersOfBoundedSize() {
+        raise();
+        OrphanChecks checks = checks();
+        for (int i = 0; i < 2500; i++) {
+            half("m" + i);
+        }
+        pass(OrphanChecks.FIRST_MILLIS);
+
+        List<Integer> sizes = new ArrayList<>();
+        List<Long> numbers = List.of();
+        do {
+            numbers = numbers(questions(checks, report(List.of("bills"), numbers)));
+            sizes.add(numbers.size());
+        } while (!numbers.isEmpty());
+
+        assertThat(sizes).containsExactly(1000, 1000, 500, 0);
+    }
+
+    /** A replica that was started while it was cut off does not know that its clock is hours ahead. */
+    @Test
+    void aNewLeaderComparesItsClockFirstButNotForLong() {
+        raise();
+        handle("a", 10_000);
+        clockIsCompared = false;
+        failOver();
+        pass(20_000);
+        assertThat(delivered()).containsExactly("a");
+
+        handle("b", 10_000);
+        failOver();
+        leader.nowMillis.addAndGet(3_600_000);
+        pass(1_500);
+        assertThat(delivered()).containsExactly("a");
+        leader.nowMillis.addAndGet(-3_600_000);
+        clockIsCompared = true;
+        pass(1_500);
+        assertThat(delivered()).containsExactly("a");
+    }
+
+    /** It does not know which of them the last one asked, and asks again. */
+    @Test
+    void aNewLeaderAsksAtOnce() {
+        raise();
+        OrphanChecks checks = checks();
+        half("a");
+        leads = false;
+        pass(OrphanChecks.FIRST_MILLIS + 3000);
+        assertThat(questions(checks, report(List.of("bills"), List.of()))).isEmpty();
+
+        leads = true;
+        term++;
+        assertThat(questions(checks, report(List.of("bills"), List.of()))).hasSize(1);
+    }
+
+    /** It says neither which producers it has nor whether they were asked. */
+    @Test
+    void anOlderReplicaGetsQuestionsAsBefore() {
+        raise();
+        OrphanChecks checks = checks();
+        half("a");
+        pass(OrphanChecks.FIRST_MILLIS);
+
+        assertThat(questions(checks, ClientReport.newBuilder())).hasSize(1);
+        pass(OrphanChecks.NEXT_MILLIS - 1);
+        assertThat(questions(checks, ClientReport.newBuilder().setHeardQuestion(7)))
+                .isEmpty();
+        pass(1);
+        assertThat(questions(checks, ClientReport.newBuilder())).hasSize(1);
+    }
+
+    /** Of a million messages that wait, few may be those of a topic. */
+    @Test
+    void aListOfTheNextMessagesLooksAtABoundedNumber() {
+        raise();
+        for (int i = 1; i <= 5; i++) {
+            handle("m" + i, i * 1000L);
+        }
+        long dueMillis = leader.nowMillis.get() + 4000;
+
+        assertThat(NextMessages.of(leader.waiting, message -> true, WaitingMessage::ticket, 2, 3)
+                        .messages())
+                .hasSize(2);
+        assertThat(NextMessages.of(leader.waiting, message -> message.topicId() == 1, WaitingMessage::ticket, 10, 5))
+                .satisfies(all -> assertThat(all.messages()).hasSize(5))
+                .satisfies(all -> assertThat(all.lookedToMillis()).isEmpty());
+        assertThat(NextMessages.of(leader.waiting, message -> message.topicId() == 1, WaitingMessage::ticket, 10, 3))
+                .satisfies(some -> assertThat(some.messages()).hasSize(3))
+                .satisfies(some -> assertThat(some.lookedToMillis()).hasValue(dueMillis));
+        assertThat(NextMessages.of(leader.waiting, message -> message.topicId() == 2, WaitingMessage::ticket, 10, 3)
+                        .messages())
+                .isEmpty();
+    }
+
+    private SendMessageResponse send(String id, long delayMillis) {
+        long due = leader.nowMillis.get() + delayMillis;
+        return leader.send(SendMessageRequest.newBuilder()
+                .addMessages(Message.newBuilder()
+                        .setTopic(Resource.newBuilder().setName("bills"))
+                        .setSystemProperties(SystemProperties.newBuilder()
+                                .setMessageId(id)
+                                .setTag("late")
+                                .setMessageType(MessageType.DELAY)
+                                .setDeliveryTimestamp(Timestamp.newBuilder()
+                                        .setSeconds(due / 1000)
+                                        .setNanos((int) (due % 1000) * 1_000_000)))
+                        .setBody(ByteString.copyFromUtf8("body of " + id)))
+                .build());
+    }
+
+    private String handle(String id, long delayMillis) {
+        SendMessageResponse response = send(id, delayMillis);
+        assertThat(response.getStatus().getCode())
+                .as(response.getStatus().getMessage())
+                .isEqualTo(Code.OK);
+        return response.getEntries(0).getRecallHandle();
+    }
+
+    private RecallMessageResponse recall(String handle) {
+        Answer answer = new Answer();
+        RecallMessage call = new RecallMessage(
+                leader.proposals,
+                new TopicUse(leader.topics, Access.OPEN),
+                new Delays("g1", leader.features, leader.waiting, () -> true),
+                leader.clock);
+        LeaderCall.reading(RecallMessageRequest.parser(), call)
+                .handle(
+                        new CallContext("c", "JAVA", "5", "", "grpc-java", 0),
+                        RecallMessageRequest.newBuilder()
+                                .setTopic(Resource.newBuilder().setName("bills"))
+                                .setRecallHandle(handle)
+                                .build()
+                                .toByteString(),
+                        answer);
+        try {
+            return RecallMessageResponse.parseFrom(answer.bytes().get(0));
+        } catch (InvalidProtocolBufferException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private List<String> delivered() {
+        List<String> ids = new ArrayList<>();
+        for (int queueId = 0; queueId < 8; queueId++) {
+            for (StoredMessage stored : leader.messages(1, queueId)) {
+                try {
+                    Message message = Message.parseFrom(stored.bytes());
+                    ids.add(message.getSystemProperties().getMessageId());
+                    assertThat(message.getBody().toStringUtf8())
+                            .isEqualTo(
+                                    "body of " + message.getSystemProperties().getMessageId());
+                } catch (InvalidProtocolBufferException e) {
+                    throw new AssertionError(e);
+                }
+            }
+        }
+        return ids;
+    }
+
+    @Test
+    void aMessageComesAtItsTimeAndNotBefore() {
+        raise();
+        handle("a", 5000);
+        handle("b", 1234);
+        assertThat(leader.waiting.totals().messages()).isEqualTo(2);
+
+        pass(1233);
+        assertThat(delivered()).isEmpty();
+        pass(1);
+        assertThat(delivered()).containsExactly("b");
+        pass(3765);
+        assertThat(delivered()).containsExactly("b");
+        pass(1);
+        assertThat(delivered()).containsExactlyInAnyOrder("a", "b");
+        assertThat(leader.waiting.totals()).isEqualTo(new WaitingMessages.Totals(0, 0));
+        assertThat(handle("now", -5)).isEmpty();
+        assertThat(delivered()).hasSize(3);
+    }
+
+    /** This leader was cut off, and looked past the time of a message that another one took meanwhile. */
+    @Test
+    void whatASnapshotBroughtIsDeliveredWhenTheReplicaLeadsAgain(@TempDir Path snapshot) throws IOException {
+        raise();
+        handle("first", 60_000);
+        LeaderUnderTest cutOff = leader;
+        leader = new LeaderUnderTest(new InMemoryStateStore(), cutOff.raft.entries());
+        handle("brought", 1_000);
+        leader.store.snapshot(snapshot);
+        List<Entry> itsLog = leader.raft.entries();
+        leader = cutOff;
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN)); // Its log ends where the snapshot does.
+        pass(5_000);
+
+        lead(false);
+        leader.machine.restore(snapshot);
+        leader.raft.fetch(itsLog);
+        lead(true);
+
+        assertThat(delivered()).containsExactly("brought");
+    }
+
+    /** A client that does not know that its message was stored sends it again. */
+    @Test
+    void aMessageThatIsSentAgainWaitsOnce() {
+        raise();
+        String first = handle("a", 5000);
+        assertThat(handle("a", 5000)).isEqualTo(first);
+        failOver();
+        assertThat(handle("a", 5000)).isEqualTo(first);
+
+        pass(60_000);
+        assertThat(delivered()).containsExactly("a");
+    }
+
+    /** Its time was over at the first try, and the clock of the next leader is behind. */
+    @Test
+    void aMessageInItsQueueThatIsSentAgainToWaitGetsNoOffsetForATicket() {
+        raise();
+        handle("a", -1);
+        handle("b", -1);
+
+        assertThat(RecallHandle.decode(handle("b", 5000)).orElseThrow().ticket())
+                .isZero();
+        assertThat(recall(handle("b", 5000)).getStatus().getCode()).isEqualTo(Code.NOT_FOUND);
+        pass(60_000);
+        assertThat(delivered()).containsExactly("a", "b");
+    }
+
+    @Test
+    void aMessageThatWaitedAndIsSentAgainAfterItsTimeGetsNoTicketForAnOffset() {
+        raise();
+        handle("a", 5000);
+        pass(6000);
+
+        assertThat(send("a", -1000).getEntries(0).getOffset()).isZero();
+        assertThat(delivered()).containsExactly("a");
+    }
+
+    @Test
+    void aRecallHasADefiniteAnswer() {
+        raise();
+        String early = handle("early", 1000);
+        String late = handle("late", 3_600_000);
+        pass(1000);
+
+        assertThat(recall(early).getStatus().getCode()).isEqualTo(Code.NOT_FOUND);
+        assertThat(recall(early).getStatus().getMessage()).contains("was delivered then");
+        assertThat(recall(late).getMessageId()).isEqualTo("late");
+        failOver();
+        assertThat(recall(late).getStatus().getCode()).isEqualTo(Code.OK);
+        assertThat(recall("bm9uc2Vuc2U").getStatus().getCode()).isEqualTo(Code.BAD_REQUEST);
+        pass(3_700_000);
+        assertThat(delivered()).containsExactly("early");
+        assertThat(leader.waiting.totals().messages()).isZero();
+
+        pass(Duration.ofDays(1).toMillis());
+        assertThat(leader.waiting.nextTime(0)).isEmpty();
+        assertThat(recall(late).getStatus().getCode()).isEqualTo(Code.NOT_FOUND);
+    }
+
+    @Test
+    void whatWaitsForADeletedTopicGoesWithIt() {
+        raise();
+        handle("a", 1000);
+        leader.commit(new DeleteTopic(1, "bills"));
+        pass(2000);
+        assertThat(leader.waiting.totals().messages()).isZero();
+        assertThat(leader.waiting.nextTime(0)).isEmpty();
+    }
+
+    @Test
+    void timesHaveLimitsAndOldReplicasDoNotKnowThem() {
+        assertThat(send("a", 1000).getStatus().getMessage()).contains("argosy raft features");
+        raise();
+        assertThat(send("a", Duration.ofDays(367).toMillis()).getStatus().getCode())
+                .isEqualTo(Code.ILLEGAL_DELIVERY_TIME);
+        long year = Duration.ofDays(365).toMillis();
+        handle("a", year);
+        // The clock is set forward: a look in each second of a year would take a minute.
+        leader.nowMillis.addAndGet(year - 5000);
+        pass(4999);
+        assertThat(delivered()).isEmpty();
+        pass(1);
+        assertThat(delivered()).containsExactly("a");
+    }
+
+    @Test
+    void aTransactionThatIsRolledBackAfterDaysIsForgottenToo() {
+        raise();
+        String id = half("a");
+        leader.nowMillis.addAndGet(Duration.ofDays(2).toMillis());
+        pass(2000);
+
+        assertThat(end(id, TransactionResolution.ROLLBACK)).isEqualTo(Code.OK);
+        pass(2000);
+
+        assertThat(leader.waiting.nextTime(0)).isEmpty();
+    }
+
+    /** As on a leader that has taken a snapshot, or whose disk has damaged the entries. */
+    @Test
+    void whatCannotBeReadComesLaterAndHoldsUpNothing() {
+        raise();
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        handle("a", 100);
+        String transaction = half("b");
+        long lastMissing = leader.raft.status().lastIndex();
+        handle("c", 200);
+        leader.raft.loseUpTo(lastMissing);
+        OrphanChecks checks = checks();
+        ClientReport.Builder report = ClientReport.newBuilder();
+
+        pass(OrphanChecks.FIRST_MILLIS);
+        assertThat(end(transaction, TransactionResolution.COMMIT)).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(questions(checks, report)).isEmpty();
+        assertThat(delivered()).containsExactly("c");
+
+        leader.raft.loseUpTo(0);
+        pass(OrphanChecks.NEXT_MILLIS);
+        assertThat(questions(checks, report)).hasSize(1);
+        assertThat(end(transaction, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
+        assertThat(delivered()).containsExactlyInAnyOrder("a", "b", "c");
+    }
+
+    /** More than one look takes, and more than may be under way. */
+    @Test
+    void manyThatCannotBeReadHoldUpNeitherDeliveriesNorQuestions() {
+        raise();
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        half("lost");
+        long now = leader.nowMillis.get();
+        long[] times = new long[33_000];
+        Arrays.fill(times, now + OrphanChecks.FIRST_MILLIS - 1);
+        CompactBatch batch = CompactBatch.of(CompactBatches.command(CompactBatches.waiting(9, 0, 1, times), now, 1));
+        leader.raft.loseUpTo(leader.commit(new HoldCompact(now, "", "bills", batch)));
+        handle("a", OrphanChecks.FIRST_MILLIS);
+        half("b");
+
+        pass(OrphanChecks.FIRST_MILLIS);
+        assertThat(delivered()).containsExactly("a");
+        assertThat(questions(checks(), ClientReport.newBuilder())).hasSize(1);
+
+        leader.raft.loseUpTo(0);
+        pass(1000);
+        assertThat(leader.waiting.totals().messages()).as("the half ones").isEqualTo(2);
+    }
+
+    /** Leaders die at any moment, clients recall: each message comes once, or never and its client knows. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
+    void eachComesOnceOrIsRecalled(int seed) {
+        raise();
+        Random random = new Random(seed);
+        Map<String, String> handles = new HashMap<>();
+        List<String> recalled = new ArrayList<>();
+        for (int i = 0; i < 300; i++) {
+            int dice = random.nextInt(10);
+            if (dice < 6) {
+                String id = "m" + i;
+                handles.put(id, handle(id, 1 + random.nextInt(20_000)));
+            } else if (dice < 7 && !handles.isEmpty()) {
+                String id = List.copyOf(handles.keySet()).get(random.nextInt(handles.size()));
+                boolean wasThere = delivered().contains(id);
+                Code code = recall(String.valueOf(handles.get(id))).getStatus().getCode();
+                assertThat(code).isEqualTo(wasThere ? Code.NOT_FOUND : Code.OK);
+                if (code == Code.OK && !recalled.contains(id)) {
+                    recalled.add(id);
+                }
+            } else if (dice < 8) {
+                failOver();
+            } else {
+                pass(random.nextInt(3000));
+            }
+        }
+        pass(20_000);
+        List<String> expected = new ArrayList<>(handles.keySet());
+        expected.removeAll(recalled);
+        assertThat(delivered()).containsExactlyInAnyOrderElementsOf(expected);
+    }
+
+    // ---- leadership ----
+
+    @Override
+    public View view() {
+        return new View(term, Optional.empty(), leads);
+    }
+
+    @Override
+    public void onChange(Runnable listener) {
+        leadershipListeners.add(listener);
+    }
+
+    private void lead(boolean yes) {
+        leads = yes;
+        term++;
+        leadershipListeners.forEach(Runnable::run);
+        pass(0);
+    }
+}

@@ -1,0 +1,65 @@
+package io.argosy.broker.leader.timer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.Hold;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.command.Until;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.proto.v2.Code;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** What waits for its time is in the state of each replica, so it has limits. */
+class DelaysTest {
+
+    private static final int BYTES = 100;
+
+    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+
+    private void hold(int count) {
+        long now = leader.clock.millis();
+        leader.commit(new RaiseLevel(now, Feature.LEVEL_KNOWN));
+        leader.commit(new CreateTopic(now, "bills", 1, Duration.ofDays(3)));
+        for (int i = 0; i < count; i++) {
+            leader.commit(new Hold(
+                    now,
+                    List.of(new Until.Time(now + 60_000)),
+                    new PublishBatch.Builder(1, 0, now, ClientHash.NONE, 1, BYTES)
+                            .add(ByteBuffer.allocate(BYTES), 0, BYTES, 0)
+                            .build()));
+        }
+    }
+
+    private boolean isOpen(long messagesMax, long bytesMax) {
+        return new Delays("g1", leader.features, leader.waiting, () -> true, messagesMax, bytesMax)
+                .closed()
+                .map(refusal -> refusal.code() != Code.TOO_MANY_REQUESTS)
+                .orElse(true);
+    }
+
+    @Test
+    void asManyMayWaitAsTheLimitSays() {
+        hold(3);
+
+        assertThat(isOpen(4, Long.MAX_VALUE)).isTrue();
+        assertThat(isOpen(3, Long.MAX_VALUE)).isFalse();
+    }
+
+    @Test
+    void theirBytesHaveALimitToo() {
+        hold(3);
+        long bytes = leader.waiting.totals().bytes();
+
+        assertThat(bytes).isGreaterThanOrEqualTo(3 * BYTES);
+        assertThat(isOpen(4, bytes + 1)).isTrue();
+        assertThat(isOpen(4, bytes)).isFalse();
+    }
+}

@@ -1,0 +1,194 @@
+package io.argosy.broker.leader.timer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.publish.CompactBatches;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.HoldCompact;
+import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.raft.ProposeResult;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchBuilder;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiPredicate;
+import org.junit.jupiter.api.Test;
+
+/** Delayed messages that are due at the same moment, and fill several windows of releases. Runs in virtual time. */
+class DueBacklogTest implements Leadership, Timer {
+
+    private static final int ENTRIES = 1024;
+    private static final int MESSAGES_PER_ENTRY = 8;
+    private static final int MESSAGES = ENTRIES * MESSAGES_PER_ENTRY;
+    private static final int BODY_BYTES = 3 << 10;
+    private static final long COMMIT_MILLIS = 10;
+
+    private record Task(long atMillis, Runnable action) {}
+
+    private final List<Task> tasks = new ArrayList<>();
+    private final LeaderUnderTest leader = new LeaderUnderTest(counting(new InMemoryStateStore()));
+    private long rowsScanned;
+    private boolean producersSend;
+    private long sendCount;
+
+    @Test
+    void theIndexIsScannedAboutOnce() {
+        holdBacklog();
+
+        pass(1);
+
+        assertThat(released()).isEqualTo(MESSAGES);
+        assertThat(rowsScanned).isBetween((long) ENTRIES, ENTRIES * 3L / 2);
+    }
+
+    @Test
+    void releasesYieldToSendsAndSpeedUpWhenTheyStop() {
+        holdBacklog();
+        producersSend = true;
+
+        long first = releasedInOneCommit();
+        assertThat(first * BODY_BYTES).isBetween(1L << 20, ReleasePacer.SHARED_WINDOW_BYTES);
+
+        pass(COMMIT_MILLIS - 1);
+        assertThat(released()).as("during the pause").isEqualTo(first);
+        assertThat(releasedInOneCommit() * BODY_BYTES).isBetween(1L << 20, ReleasePacer.SHARED_WINDOW_BYTES);
+
+        producersSend = false;
+        pass(ReleasePacer.IDLE_MILLIS);
+        assertThat(released()).isEqualTo(MESSAGES);
+    }
+
+    @Test
+    void aBusyLogIsNotRetriedInALoop() {
+        holdBacklog();
+        leader.raft.refuseWith(new ProposeResult.Busy("full"));
+
+        pass(1);
+        assertThat(rowsScanned).isLessThan(ENTRIES);
+
+        leader.raft.refuseNothing();
+        pass(100);
+        assertThat(released()).isEqualTo(MESSAGES);
+    }
+
+    @Test
+    void aPauseEndsWhenTheClockIsSetBack() {
+        ReleasePacer pacer = new ReleasePacer(() -> ++sendCount);
+        pacer.proposed(1, ReleasePacer.SHARED_WINDOW_BYTES);
+        assertThat(pacer.freeBytes(100_000)).isZero();
+        pacer.completed(1, ReleasePacer.SHARED_WINDOW_BYTES);
+
+        assertThat(pacer.freeBytes(101_000)).isZero();
+        assertThat(pacer.pauseMillis(101_000)).isEqualTo(ReleasePacer.PAUSE_MILLIS_MAX);
+        assertThat(pacer.freeBytes(50_000)).isEqualTo(ReleasePacer.SHARED_WINDOW_BYTES);
+    }
+
+    /** All messages are due in one millisecond. */
+    private void holdBacklog() {
+        long now = leader.nowMillis.get();
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        leader.commit(new CreateTopic(now, "bills", 8, CreateTopic.RETENTION_DEFAULT));
+        for (int entry = 0; entry < ENTRIES; entry++) {
+            CompactBatchBuilder builder = new CompactBatchBuilder(new byte[32 << 10], "there");
+            for (int i = 0; i < MESSAGES_PER_ENTRY; i++) {
+                builder.add(ByteBuffer.allocate(BODY_BYTES));
+                builder.due(now + 1);
+            }
+            byte[] sealed = CompactBatches.sealed(builder, entry + 1, entry % 8, 1);
+            leader.commit(new HoldCompact(now, "", "bills", CompactBatch.of(CompactBatches.command(sealed, now, 1))));
+        }
+        var unused = new DueMessages(
+                leader.proposals,
+                this,
+                leader.waiting,
+                leader.bodies,
+                leader.features,
+                leader.clock,
+                () -> true,
+                () -> producersSend ? ++sendCount : sendCount,
+                this);
+        pass(0);
+        assertThat(released()).isZero();
+        rowsScanned = 0;
+    }
+
+    /** Lets a millisecond pass, and commits what was proposed in it after {@link #COMMIT_MILLIS}. */
+    private long releasedInOneCommit() {
+        long before = released();
+        leader.raft.hold();
+        pass(1 + COMMIT_MILLIS);
+        leader.raft.release();
+        return released() - before;
+    }
+
+    private long released() {
+        return MESSAGES - leader.waiting.totals().messages();
+    }
+
+    @SuppressWarnings("unchecked") // The last argument of scan is its visitor.
+    private StateStore counting(StateStore store) {
+        return (StateStore) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {StateStore.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("scan")) {
+                        BiPredicate<byte[], byte[]> visitor = (BiPredicate<byte[], byte[]>) arguments[3];
+                        arguments[3] = (BiPredicate<byte[], byte[]>) (key, value) -> {
+                            rowsScanned++;
+                            return visitor.test(key, value);
+                        };
+                    }
+                    return method.invoke(store, arguments);
+                });
+    }
+
+    private void pass(long millis) {
+        long end = leader.nowMillis.get() + millis;
+        for (int steps = 0; steps < 10_000; steps++) {
+            Optional<Task> next =
+                    tasks.stream().filter(task -> task.atMillis <= end).min(Comparator.comparingLong(Task::atMillis));
+            if (next.isEmpty()) {
+                leader.nowMillis.set(end);
+                return;
+            }
+            tasks.remove(next.get());
+            leader.nowMillis.accumulateAndGet(next.get().atMillis, Math::max);
+            next.get().action.run();
+        }
+        throw new AssertionError("the tasks of the timer do not end");
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        after(0, task);
+    }
+
+    @Override
+    public Runnable after(long millis, Runnable action) {
+        Task task = new Task(leader.nowMillis.get() + millis, action);
+        tasks.add(task);
+        return () -> tasks.remove(task);
+    }
+
+    @Override
+    public void close() {
+        tasks.clear();
+    }
+
+    @Override
+    public View view() {
+        return new View(1, Optional.empty(), true);
+    }
+
+    @Override
+    public void onChange(Runnable listener) {
+        // The leadership never changes.
+    }
+}

@@ -1,0 +1,956 @@
+package io.argosy.broker.log.search;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Timestamp;
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.leader.publish.CompactBatches;
+import io.argosy.broker.state.command.Hold;
+import io.argosy.broker.state.command.HoldCompact;
+import io.argosy.broker.state.command.Keep;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishMulti;
+import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.command.Release;
+import io.argosy.broker.state.command.ReleaseCompact;
+import io.argosy.broker.state.command.Until;
+import io.argosy.broker.state.command.Withdraw;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.group.ConsumeCommand;
+import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.QueueRef;
+import io.argosy.broker.state.pending.WaitingMessage;
+import io.argosy.broker.state.queue.PublishOutcome;
+import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.release.ReleaseApplier;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.raft.Entry;
+import io.argosy.raft.storage.FileSystemDisk;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchBuilder;
+import io.argosy.wire.batch.MessageIds;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiPredicate;
+import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Searches in the log of one replica, with filters, without them, and with damaged ones. */
+class MessageSearchTest {
+
+    private static final long PART_BYTES = 4 << 10;
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    @TempDir
+    private Path folder;
+
+    /** Keys of messages that wait, which is what a scan of their family visits. */
+    private final AtomicLong visited = new AtomicLong();
+
+    private final LeaderUnderTest leader = new LeaderUnderTest(counting(new InMemoryStateStore(), visited));
+    private final FaultyLog log = new FaultyLog(leader.raft.log());
+    private Optional<LogIndexer> indexer = Optional.empty();
+    private long partBytes = PART_BYTES;
+    private volatile boolean busy;
+    private LongSupplier nanoClock = System::nanoTime;
+
+    @AfterEach
+    void stop() throws IOException {
+        if (indexer.isPresent()) {
+            indexer.get().close();
+        }
+    }
+
+    private static StateStore counting(StateStore store, AtomicLong visited) {
+        return (StateStore) Proxy.newProxyInstance(
+                StateStore.class.getClassLoader(), new Class<?>[] {StateStore.class}, (proxy, method, arguments) -> {
+                    if (!method.getName().startsWith("scan") || arguments[0] != StateStore.Family.META) {
+                        return method.invoke(store, arguments);
+                    }
+                    Object[] counted = arguments.clone();
+                    @SuppressWarnings("unchecked")
+                    BiPredicate<byte[], byte[]> visitor = (BiPredicate<byte[], byte[]>) arguments[3];
+                    counted[3] = (BiPredicate<byte[], byte[]>) (key, value) -> {
+                        visited.incrementAndGet();
+                        return visitor.test(key, value);
+                    };
+                    return method.invoke(store, counted);
+                });
+    }
+
+    private MessageSearch search() {
+        if (indexer.isEmpty()) {
+            indexer = Optional.of(LogIndexer.start(
+                    log.of(leader.raft), leader.clock, new FileSystemDisk(), folder, partBytes, bytes -> busy));
+        }
+        return new MessageSearch(
+                indexer.get(),
+                log.of(leader.raft),
+                new MessageSearch.Stored(
+                        leader.topics, leader.queues, new QueueReader(log, leader.topics), leader.waiting),
+                nanoClock);
+    }
+
+    /** Until all but the last entries have their filter. */
+    private void awaitIndex() {
+        MessageSearch search = search();
+        await().atMost(PATIENCE)
+                .until(() -> search.index().files().parts().values().stream()
+                                .mapToLong(Part::logBytes)
+                                .sum()
+                        > leader.raft.status().logBytes() - 3 * PART_BYTES);
+    }
+
+    private static String id(int number) {
+        return MessageIds.text(7, MessageIds.seconds(1_700_000_000_000L), number);
+    }
+
+    private Code send(String topic, String id, String key, SystemProperties.Builder more) {
+        return send(topic, id, key, more, 1);
+    }
+
+    private Code send(String topic, String id, String key, SystemProperties.Builder more, int bodyBytes) {
+        return leader.send(SendMessageRequest.newBuilder()
+                        .addMessages(Message.newBuilder()
+                                .setTopic(Resource.newBuilder().setName(topic))
+                                .setSystemProperties(more.setMessageId(id).addKeys(key))
+                                .putUserProperties("number", id.substring(30))
+                                .setBody(ByteString.copyFrom(new byte[bodyBytes])))
+                        .build())
+                .getStatus()
+                .getCode();
+    }
+
+    private void send(String topic, int number, String key) {
+        assertThat(send(topic, id(number), key, SystemProperties.newBuilder())).isEqualTo(Code.OK);
+    }
+
+    /** As our own clients send them. */
+    private void sendBatch(String topic, int first, List<String> keys) {
+        ByteBuffer payload = batch(topic, 0, first, keys).bytes();
+        leader.raft.propose(payload, Entry.crcOf(payload), result -> {});
+    }
+
+    /** In one entry, each message in a batch of its own, for alternating queues. */
+    private void sendToManyQueues(String topic, int first, List<String> keys) {
+        leader.commit(new PublishMulti(
+                leader.nowMillis.get(),
+                IntStream.range(0, keys.size())
+                        .mapToObj(i -> batch(topic, i % 3, first + i, List.of(keys.get(i))))
+                        .toList()));
+    }
+
+    private CompactBatch batch(String topic, int queueId, int first, List<String> keys) {
+        CompactBatchBuilder builder = new CompactBatchBuilder(new byte[1 << 16], "host");
+        for (String key : keys) {
+            builder.add(
+                    ByteBuffer.wrap("in a batch".getBytes(StandardCharsets.UTF_8)),
+                    Optional.empty(),
+                    List.of(key),
+                    Map.of());
+        }
+        byte[] batch = builder.seal(new CompactBatchBuilder.Labels(
+                        queueId, 7, first + 1, 1_700_000_000_000L, MessageIds.seconds(1_700_000_000_000L), first))
+                .toByteBuffer()
+                .array();
+        CompactBatch.stamp(
+                batch,
+                0,
+                leader.nowMillis.get(),
+                leader.topics.topic(topic).orElseThrow().topicId());
+        return CompactBatch.of(ByteBuffer.wrap(batch));
+    }
+
+    private Query query(String topic, String key, boolean newestFirst, int limit, String next) {
+        return new Query("", Set.of(topicId(topic)), key, Filter.ALL, 0, Long.MAX_VALUE, newestFirst, limit, next);
+    }
+
+    private static String idOf(Found message) {
+        try {
+            return Message.parseFrom(message.bytes()).getSystemProperties().getMessageId();
+        } catch (IOException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private List<String> all(String topic, String key, boolean newestFirst, int limit) {
+        List<String> found = new ArrayList<>();
+        String next = "";
+        do {
+            MessageSearch.Page page = search().find(query(topic, key, newestFirst, limit, next));
+            assertThat(page.messages()).hasSizeLessThanOrEqualTo(limit);
+            page.messages().forEach(message -> found.add(idOf(message)));
+            next = page.next();
+        } while (!next.isEmpty());
+        return found;
+    }
+
+    /** Whatever comes in, in whichever pages it is asked for: each message once, in order. */
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3, 4})
+    void searchesFindEachMessageOnce(long seed) throws Exception {
+        Random random = new Random(seed);
+        List<String> topics = List.of("orders", "bills");
+        send("orders", 0, "first");
+        send("bills", 1, "first");
+        Map<String, List<String>> byTopic =
+                Map.of("orders", new ArrayList<>(List.of(id(0))), "bills", new ArrayList<>(List.of(id(1))));
+        Map<String, List<String>> withKey = Map.of("orders", new ArrayList<>(), "bills", new ArrayList<>());
+        int number = 2;
+        while (number < 600) {
+            String topic = topics.get(random.nextInt(2));
+            List<String> keys = new ArrayList<>();
+            for (int i = random.nextInt(3) == 0 ? random.nextInt(1, 20) : 1; i > 0; i--) {
+                keys.add("k" + random.nextInt(10));
+            }
+            if (keys.size() % 3 == 0) {
+                sendToManyQueues(topic, number, keys);
+            } else if (keys.size() > 1) {
+                sendBatch(topic, number, keys);
+            } else {
+                send(topic, number, keys.get(0));
+                if (random.nextInt(5) == 0) {
+                    send(topic, number, keys.get(0)); // Its client did not hear the answer.
+                }
+            }
+            for (String key : keys) {
+                byTopic.getOrDefault(topic, List.of()).add(id(number));
+                if (key.equals("k3")) {
+                    withKey.getOrDefault(topic, List.of()).add(id(number));
+                }
+                number++;
+            }
+        }
+        for (int round = 0; round < 3; round++) {
+            for (String topic : topics) {
+                for (int limit : new int[] {1000, 7, 1}) {
+                    assertThat(all(topic, "", false, limit)).isEqualTo(byTopic.get(topic));
+                    assertThat(all(topic, "k3", false, limit)).isEqualTo(withKey.get(topic));
+                    assertThat(all(topic, "", true, limit)).isEqualTo(reversed(byTopic.getOrDefault(topic, List.of())));
+                    assertThat(all(topic, "k3", true, limit))
+                            .isEqualTo(reversed(withKey.getOrDefault(topic, List.of())));
+                }
+            }
+            if (round == 0) {
+                awaitIndex();
+            } else {
+                restartWithDamage(random);
+            }
+        }
+    }
+
+    private static List<String> reversed(List<String> all) {
+        List<String> turned = new ArrayList<>(all);
+        Collections.reverse(turned);
+        return turned;
+    }
+
+    /** A byte is wrong somewhere in the index, and its last file is cut. */
+    private void restartWithDamage(Random random) throws IOException {
+        stop();
+        indexer = Optional.empty();
+        try (Stream<Path> files = Files.list(folder)) {
+            for (Path file : files.toList()) {
+                byte[] bytes = Files.readAllBytes(file);
+                if (bytes.length > 0) {
+                    bytes[random.nextInt(bytes.length)] ^= 1;
+                    Files.write(file, java.util.Arrays.copyOf(bytes, bytes.length - random.nextInt(bytes.length)));
+                }
+            }
+        }
+        awaitIndex();
+    }
+
+    @Test
+    void aSearchReadsLittleOfTheLog() {
+        for (int i = 0; i < 2000; i++) {
+            send("orders", i, "order-" + i);
+        }
+        awaitIndex();
+
+        MessageSearch.Page page = search().find(query("orders", "order-700", true, 10, ""));
+
+        assertThat(page.messages()).extracting(MessageSearchTest::idOf).containsExactly(id(700));
+        assertThat(page.readBytes()).isLessThan(leader.raft.status().logBytes() / 10);
+        assertThat(search().find(ofId(id(1234))).messages()).hasSize(1);
+        assertThat(search().find(ofId(id(5000))).messages()).isEmpty();
+    }
+
+    private int topicId(String topic) {
+        return leader.topics.topic(topic).orElseThrow().topicId();
+    }
+
+    private MessageSearch.Page inTopics(Set<Integer> topicIds, String key) {
+        return search().find(new Query("", topicIds, key, Filter.ALL, 0, Long.MAX_VALUE, false, 100, ""));
+    }
+
+    @Test
+    void aSearchInManyTopicsReadsAsLittleAndFindsNothingOfOthers() {
+        for (int i = 0; i < 2000; i++) {
+            send(List.of("orders", "bills", "hidden").get(i % 3), i, "order-" + i / 3);
+        }
+        sendBatch("bills", 3000, List.of("other", "order-200"));
+        sendBatch("hidden", 3002, List.of("order-200"));
+        awaitIndex();
+        Set<Integer> topicIds = new HashSet<>(Set.of(topicId("orders"), topicId("bills")));
+        IntStream.range(100, 5000).forEach(topicIds::add);
+
+        MessageSearch.Page page = inTopics(topicIds, "order-200");
+
+        assertThat(page.messages()).extracting(MessageSearchTest::idOf).containsExactly(id(600), id(601), id(3001));
+        assertThat(page.readBytes()).isLessThan(leader.raft.status().logBytes() / 10);
+    }
+
+    @Test
+    void filtersWhoseKeysDifferByTopicAreUsedOn() throws IOException {
+        send("orders", 1, "order-1");
+        send("bills", 2, "order-1");
+        // It has one of the two, so that the answer tells whether it was asked, and how.
+        ByteBuffer filter = Bloom.of(new long[] {Marks.ofKeyInTopic(topicId("bills"), "order-1")}, 1);
+        ByteBuffer file = ByteBuffer.allocate(60 + filter.remaining())
+                .putInt(0x41525131)
+                .putLong(1)
+                .putLong(leader.raft.status().lastIndex())
+                .put(new byte[24])
+                .putInt(filter.remaining())
+                .putInt(0)
+                .putInt(Entry.crcOf(filter));
+        file.putInt(Entry.crcOf(file.slice(0, 56))).put(filter);
+        Files.write(folder.resolve("0000000001.filters"), file.array());
+
+        assertThat(inTopics(Set.of(topicId("orders"), topicId("bills")), "order-1")
+                        .messages())
+                .hasSize(2);
+        assertThat(inTopics(Set.of(topicId("orders")), "order-1").messages()).isEmpty();
+    }
+
+    /** As the client for Rust writes it. */
+    @Test
+    void anIdWithSmallLettersIsFound() {
+        String id = "01AABBCCDDEEFF00010b3cd0e20000abcd";
+        assertThat(send("orders", id, "k", SystemProperties.newBuilder())).isEqualTo(Code.OK);
+        for (int i = 0; i < 100; i++) {
+            sendBatch("orders", i, List.of("k" + i));
+        }
+        awaitIndex();
+
+        assertThat(search().find(ofId(id)).messages())
+                .extracting(MessageSearchTest::idOf)
+                .containsExactly(id);
+        assertThat(life(id).events()).extracting(Life.Event::what).containsExactly(Life.What.STORED);
+    }
+
+    private static Query ofId(String id) {
+        return new Query(id, Set.of(), "", Filter.ALL, 0, Long.MAX_VALUE, false, 100, "");
+    }
+
+    @Test
+    void conditionsAndTimesChooseAmongMessages() {
+        send("orders", 0x10, "a");
+        leader.nowMillis.addAndGet(60_000);
+        long from = leader.nowMillis.get();
+        send("orders", 0x11, "b");
+        leader.nowMillis.addAndGet(60_000);
+        send("orders", 0x12, "c");
+        int topicId = leader.topics.topic("orders").orElseThrow().topicId();
+
+        assertThat(search().find(new Query("", Set.of(topicId), "", Filter.ALL, from, from + 1, true, 9, ""))
+                        .messages())
+                .extracting(MessageSearchTest::idOf)
+                .containsExactly(id(0x11));
+        assertThat(search().find(new Query(
+                                "",
+                                Set.of(topicId),
+                                "",
+                                Filter.ofSql("number = '0012'"),
+                                0,
+                                Long.MAX_VALUE,
+                                false,
+                                9,
+                                ""))
+                        .messages())
+                .extracting(MessageSearchTest::idOf)
+                .containsExactly(id(0x12));
+    }
+
+    @Test
+    void aSearchForAKeyMayEndInTheFuture() {
+        send("orders", 0x10, "4711");
+        int topicId = leader.topics.topic("orders").orElseThrow().topicId();
+        long later = leader.nowMillis.get() + 1000;
+
+        for (boolean newestFirst : List.of(true, false)) {
+            assertThat(search().find(new Query("", Set.of(topicId), "4711", Filter.ALL, 0, later, newestFirst, 9, ""))
+                            .messages())
+                    .extracting(MessageSearchTest::idOf)
+                    .containsExactly(id(0x10));
+        }
+    }
+
+    @Test
+    void theLifeOfAMessageIsToldWithAllThatGroupsDidWithIt() {
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        send("orders", 1, "4711");
+        send("orders", 1, "4711");
+        int topicId = leader.topics.topic("orders").orElseThrow().topicId();
+        int queueId = search().find(ofId(id(1))).messages().get(0).queueId();
+        QueueRef billing = new QueueRef("billing", topicId, queueId);
+        QueueRef audit = new QueueRef("audit", topicId, queueId);
+        consume(billing, new ProgressChange.Opened(0));
+        consume(audit, new ProgressChange.Opened(0));
+        long now = leader.nowMillis.get();
+        consume(billing, new ProgressChange.Leased(0, 1, new Lease(1, now + 1000, 5, "c1", 0, true)));
+        consume(billing, new ProgressChange.Leased(0, 1, new Lease(1, now + 100, 5, "", 0, false)));
+        consume(billing, new ProgressChange.Leased(0, 1, new Lease(2, now + 1000, 6, "c2", 0, true)));
+        consume(billing, new ProgressChange.Acked(0, 1));
+
+        Life life = life(id(1));
+
+        assertThat(life.whole()).isTrue();
+        assertThat(life.events())
+                .extracting(Life.Event::what)
+                .containsExactly(
+                        Life.What.STORED,
+                        Life.What.SENT_AGAIN,
+                        Life.What.TAKEN,
+                        Life.What.RETURNED,
+                        Life.What.TAKEN,
+                        Life.What.ACKNOWLEDGED);
+        assertThat(life.events()).extracting(Life.Event::client).contains("c1", "c2");
+        assertThat(life.fates())
+                .extracting(Life.Fate::group, Life.Fate::state)
+                .containsExactly(tuple("audit", Life.State.UNREAD), tuple("billing", Life.State.DONE));
+    }
+
+    /** Of the group "billing", which has the only message. */
+    private QueueRef opened() {
+        Found found = search().find(ofId(id(1))).messages().get(0);
+        QueueRef queue = new QueueRef("billing", found.topicId(), found.queueId());
+        consume(queue, new ProgressChange.Opened(0));
+        return queue;
+    }
+
+    /** Nothing but the hand-out proves it: this replica started later. */
+    @ParameterizedTest
+    @CsvSource({"30, true", "1500000, false", "-30, false"})
+    void aProofThatComesLateIsNotTheTimeOfTheCommit(long afterMillis, boolean known) {
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        send("orders", 1, "4711");
+        QueueRef billing = opened();
+        long taken = leader.nowMillis.addAndGet(afterMillis);
+        consume(billing, new ProgressChange.Leased(0, 1, new Lease(1, taken + 1000, 5, "c1", 0, true)));
+
+        assertThat(life(id(1)).events().get(0).committedMillis())
+                .isEqualTo(known ? OptionalLong.of(taken) : OptionalLong.empty());
+    }
+
+    @Test
+    void afterItsLastAttemptAMessageDoesNotComeAgain() {
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        send("letters", 9, "k");
+        send("orders", 1, "4711");
+        QueueRef billing = opened();
+        long now = leader.nowMillis.get();
+        for (int attempt = 1; attempt <= 2; attempt++) {
+            Lease refused = new Lease(attempt, now + 100, 5, "", 0, Lease.Kind.TIMED, "failure " + attempt);
+            consume(billing, new ProgressChange.Leased(0, 1, new Lease(attempt, now + 1000, 5, "c1", 0, true)));
+            consume(billing, new ProgressChange.Leased(0, 1, refused));
+            // As while it is moved.
+            consume(billing, new ProgressChange.Leased(0, 1, refused.over(true, now + 60_000)));
+        }
+        assertThat(life(id(1)).fates()).extracting(Life.Fate::last).containsExactly(true);
+        List<Life.Event> before = life(id(1)).events();
+
+        assertThat(bury(billing, 5)).isEqualTo(ReleaseApplier.Outcome.DONE);
+
+        for (List<Life.Event> events : List.of(before, life(id(1)).events())) {
+            assertThat(events)
+                    .filteredOn(event -> event.what() == Life.What.RETURNED)
+                    .extracting(Life.Event::failure, Life.Event::last, Life.Event::untilMillis)
+                    .containsExactly(tuple("failure 1", false, now + 100), tuple("failure 2", true, 0L));
+        }
+    }
+
+    private Life life(String id) {
+        return new Explaining(
+                        search(),
+                        leader.progress,
+                        (group, topic) -> Set.of(),
+                        (group, attempt) -> attempt >= 2,
+                        leader.clock)
+                .life(id, "");
+    }
+
+    private void consume(QueueRef queue, ProgressChange... changes) {
+        leader.commit(new ConsumeCommand(
+                leader.nowMillis.get(),
+                List.of(queue.group()),
+                Stream.of(changes).map(change -> new QueueChange(queue, change)).toList()));
+    }
+
+    @Test
+    void aMessageOfATransactionIsFoundWhileItWaits() {
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        assertThat(send("bills", id(1), "4711", SystemProperties.newBuilder().setMessageType(MessageType.TRANSACTION)))
+                .isEqualTo(Code.OK);
+
+        Found found = search().find(ofId(id(1))).messages().get(0);
+
+        assertThat(found.offset()).isEmpty();
+        assertThat(found.dueMillis()).isEmpty();
+        assertThat(search().find(query("bills", "4711", true, 9, "")).messages())
+                .hasSize(1);
+    }
+
+    /** Returns the tickets of these half messages, sent in one entry. */
+    private List<Long> hold(LeaderUnderTest at, int... numbers) {
+        long now = at.nowMillis.get();
+        List<byte[]> messages = IntStream.of(numbers)
+                .mapToObj(number -> Message.newBuilder()
+                        .setSystemProperties(SystemProperties.newBuilder()
+                                .setMessageId(id(number))
+                                .addKeys("half"))
+                        .build()
+                        .toByteArray())
+                .toList();
+        PublishBatch.Builder batch = new PublishBatch.Builder(
+                topicId("bills"),
+                0,
+                now,
+                new PublishBatch.ClientHash(1, 2),
+                numbers.length,
+                messages.get(0).length * numbers.length);
+        messages.forEach(message -> batch.add(ByteBuffer.wrap(message), 0, message.length, 0));
+        PublishOutcome outcome = at.commit(
+                new Hold(now, Collections.nCopies(numbers.length, new Until.Commit()), batch.build()),
+                PublishOutcome.class);
+        return IntStream.range(0, numbers.length).mapToObj(outcome::offset).toList();
+    }
+
+    @Test
+    void messagesThatWaitAfterARepeatedOneAreNotTakenForEachOther() {
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        send("bills", 0, "first");
+        hold(leader, 1, 4);
+        List<Long> tickets = hold(leader, 1, 2, 3, 4, 5);
+
+        leader.commit(new Withdraw(leader.nowMillis.get(), tickets.get(2), topicId("bills")));
+
+        assertThat(all("bills", "half", false, 9)).containsExactly(id(1), id(4), id(2), id(5));
+        assertThat(life(id(2)).events()).extracting(Life.Event::what).containsExactly(Life.What.WAITS_FOR_COMMIT);
+        assertThat(life(id(3)).events())
+                .extracting(Life.Event::what)
+                .containsExactly(Life.What.WAITS_FOR_COMMIT, Life.What.WITHDRAWN);
+        leader.machine.flush();
+        assertThat(hold(new LeaderUnderTest(leader.store, leader.raft.entries()), 1, 2, 3, 4, 5))
+                .as("after a restart")
+                .isEqualTo(tickets);
+    }
+
+    @Test
+    void theLifeOfAMessageThatWaitsInABatchIsTold() {
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        send("bills", 1, "first");
+        long now = leader.nowMillis.get();
+        CompactBatch batch = CompactBatch.of(
+                CompactBatches.command(CompactBatches.waiting(9, 0, 1, 0, 0, 0), now, topicId("bills")));
+        long first = WaitingMessage.ticket(leader.commit(new HoldCompact(now, "", "bills", batch)), 0);
+        assertThat(all("bills", "key1", true, 9)).containsExactly(batch.messageId(1));
+
+        leader.commit(new Withdraw(now, first + 1, batch.topicId()));
+        leader.commit(new ReleaseCompact(now + 5, first, batch));
+        for (int i = 2; i < 200; i++) {
+            send("orders", i, "others");
+        }
+        awaitIndex();
+
+        assertThat(life(batch.messageId(1)).events())
+                .extracting(Life.Event::what)
+                .containsExactly(Life.What.WAITS_FOR_COMMIT, Life.What.WITHDRAWN);
+        assertThat(life(batch.messageId(2)).events())
+                .extracting(Life.Event::what, Life.Event::millis)
+                .containsExactly(tuple(Life.What.WAITS_FOR_COMMIT, now), tuple(Life.What.COMMITTED, now + 5));
+        assertThat(search().find(query("bills", "key2", true, 9, "")).messages())
+                .singleElement()
+                .satisfies(found -> assertThat(found.offset()).isPresent());
+    }
+
+    /** More than a broker may hold at once, and time is up again and again. */
+    @Test
+    void largeMessagesWithOneKeyComeInPages() {
+        List<String> sent = new ArrayList<>();
+        for (int i = 0; i < 12; i++) {
+            assertThat(send("orders", id(i), "k", SystemProperties.newBuilder(), 2 << 20))
+                    .isEqualTo(Code.OK);
+            sent.add(id(i));
+        }
+        partBytes = Long.MAX_VALUE; // Nothing has a filter.
+        AtomicLong now = new AtomicLong();
+        nanoClock = () -> now.addAndGet(Duration.ofSeconds(3).toNanos());
+
+        assertThat(all("orders", "k", true, 1000)).isEqualTo(reversed(sent));
+        assertThat(all("orders", "k", false, 1000)).isEqualTo(sent);
+        Query query = query("orders", "k", true, 1000, "");
+        Filter oldest = Filter.ofSql("number = '0000'");
+        MessageSearch.Page page = search().find(with(query, oldest, ""));
+        for (int pages = 1; page.messages().isEmpty(); pages++) {
+            assertThat(page.next()).isNotEmpty();
+            assertThat(pages).isLessThan(sent.size());
+            page = search().find(with(query, oldest, page.next()));
+        }
+        assertThat(page.messages()).extracting(MessageSearchTest::idOf).containsExactly(id(0));
+    }
+
+    private static Query with(Query query, Filter filter, String next) {
+        return new Query(
+                "", query.topicIds(), query.key(), filter, 0, Long.MAX_VALUE, query.newestFirst(), query.limit(), next);
+    }
+
+    private void delay(int number, int days) {
+        Timestamp due = Timestamp.newBuilder()
+                .setSeconds(leader.nowMillis.get() / 1000 + 86_400L * days)
+                .build();
+        assertThat(send(
+                        "orders",
+                        id(number),
+                        "later",
+                        SystemProperties.newBuilder()
+                                .setMessageType(MessageType.DELAY)
+                                .setDeliveryTimestamp(due)))
+                .isEqualTo(Code.OK);
+    }
+
+    /** The log ends with the entry that moves all that waits into the state. */
+    private void keepAndTrim() {
+        long last = leader.raft.status().lastIndex();
+        List<Keep.Message> kept = new ArrayList<>();
+        leader.waiting.scanInLog(0, Long.MAX_VALUE, message -> {
+            WaitingMessage whole = leader.bodies.whole(message).orElseThrow();
+            return kept.add(new Keep.Message(whole.ticket(), whole.tagHash(), whole.bytes()));
+        });
+        leader.commit(new Keep(leader.nowMillis.get(), kept));
+        leader.raft.trim(last);
+    }
+
+    /** Time is up after each of them. */
+    @Test
+    void aSearchAmongManyThatWaitGoesOnWhereItStopped() {
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        int count = 200;
+        for (int i = 0; i < count; i++) {
+            delay(i, 1 + i % 7);
+        }
+        visited.set(0);
+        assertThat(all("orders", "other", true, 9)).isEmpty();
+        assertThat(visited).as("the log has all").hasValue(0);
+
+        keepAndTrim();
+        AtomicLong now = new AtomicLong();
+        nanoClock = () -> now.addAndGet(Duration.ofSeconds(3).toNanos());
+        for (boolean newestFirst : new boolean[] {true, false}) {
+            visited.set(0);
+            assertThat(all("orders", "other", newestFirst, 9)).isEmpty();
+            assertThat(visited).hasValueBetween(count, 3L * count);
+            assertThat(all("orders", "later", newestFirst, 1000)).hasSize(count).doesNotHaveDuplicates();
+        }
+    }
+
+    @Test
+    void aMessageIsFoundThatWaitsForLongerThanTheLogIsKept() {
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        for (int i = 0; i < 3; i++) {
+            delay(i, 3 - i);
+        }
+        keepAndTrim();
+        send("orders", 3, "later");
+
+        assertThat(search().find(ofId(id(1))).messages())
+                .extracting(
+                        MessageSearchTest::idOf, message -> message.dueMillis().isPresent())
+                .containsExactly(tuple(id(1), true));
+        for (int limit : new int[] {1, 9}) {
+            assertThat(all("orders", "later", false, limit)).containsExactly(id(0), id(1), id(2), id(3));
+            assertThat(all("orders", "later", true, limit)).containsExactly(id(3), id(2), id(1), id(0));
+        }
+        assertThat(life(id(2)).events()).extracting(Life.Event::what).containsExactly(Life.What.WAITS_FOR_TIME);
+        assertThat(search().find(ofId(id(9))).messages()).isEmpty();
+    }
+
+    @Test
+    void whatWasDamagedIsFoundOnceItIsRepaired() {
+        for (int i = 0; i < 100; i++) {
+            send("orders", i, "k" + i);
+        }
+        long damaged = leader.raft.status().lastIndex() - 50;
+        log.damaged.add(damaged);
+        awaitIndex();
+        assertThat(all("orders", "", true, 1000)).hasSize(99);
+        assertThat(all("orders", "", false, 1000)).hasSize(99);
+
+        log.damaged.clear();
+
+        assertThat(search().find(ofId(id(49))).messages()).hasSize(1);
+        assertThat(all("orders", "k49", true, 9)).containsExactly(id(49));
+    }
+
+    @Test
+    void olderLogThatComesLaterGetsItsFilters() {
+        for (int i = 0; i < 200; i++) {
+            send("orders", i, "k" + i);
+        }
+        log.missingBelow = 150;
+        search();
+        NavigableMap<Long, Part> parts = search().index().files().parts();
+        await().atMost(PATIENCE).until(() -> parts.containsKey(150L));
+
+        log.missingBelow = 0;
+
+        await().atMost(PATIENCE).until(() -> parts.containsKey(1L));
+        awaitIndex();
+    }
+
+    @Test
+    void aFilterFileThatCannotBeOpenedIsDoneWithout() throws IOException {
+        Files.createDirectory(folder.resolve("0000000007.filters"));
+        for (int i = 0; i < 100; i++) {
+            send("orders", i, "k" + i);
+        }
+        awaitIndex();
+        assertThat(all("orders", "k7", true, 9)).containsExactly(id(7));
+    }
+
+    @Test
+    void whoFollowsATopicSeesNothingTwiceFromAReplicaThatIsBehind() {
+        send("orders", 1, "k");
+        String ahead = Position.after(leader.raft.status().lastIndex() + 100).toString();
+
+        for (String key : List.of("", "k")) {
+            MessageSearch.Page page = search().find(query("orders", key, false, 9, ahead));
+            assertThat(page.messages()).isEmpty();
+            assertThat(page.next()).isEmpty();
+            assertThat(page.end()).isEqualTo(ahead);
+            assertThat(search().find(query("orders", key, true, 9, ahead)).messages())
+                    .hasSize(1);
+        }
+    }
+
+    @Test
+    void atAHighWriteRateTheIndexerReadsOnlyTheTailCacheAndFillsTheGapLater() {
+        for (int i = 0; i < 200; i++) {
+            send("orders", i, "early");
+        }
+        log.uncachedBelow = leader.raft.status().lastIndex() + 1;
+        busy = true;
+        LogIndexer index = search().index();
+        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(10)).until(() -> {
+            for (int i = 0; i < 20; i++) {
+                send("orders", i, "late");
+            }
+            return !index.files().parts().isEmpty();
+        });
+        assertThat(index.files().parts().firstKey()).isGreaterThanOrEqualTo(log.uncachedBelow);
+        assertThat(log.diskReads).hasValue(0);
+
+        busy = false;
+
+        long last = index.files().parts().lastEntry().getValue().to();
+        await().atMost(PATIENCE)
+                .until(() -> LongStream.rangeClosed(1, last)
+                        .allMatch(at -> index.files().parts().values().stream()
+                                        .filter(part -> part.from() <= at && at <= part.to())
+                                        .count()
+                                == 1));
+    }
+
+    @Test
+    void nobodyKnowsWhenWhatWasThereAtTheStartWasCommitted() {
+        send("orders", 1, "k");
+        long before = leader.raft.status().lastIndex();
+        LogIndexer index = search().index();
+        await().atMost(PATIENCE).until(() -> {
+            send("orders", 2, "k");
+            return index.committedBy(leader.raft.status().lastIndex() - 1).isPresent();
+        });
+        assertThat(index.committedBy(before)).isEmpty();
+        awaitIndex();
+        assertThat(index.committedBy(before)).isEmpty();
+    }
+
+    /**
+     * What was refused when it was applied, and what the group did before it went back, did not happen for the group.
+     */
+    @Test
+    void theLifeOfAMessageHasOnlyWhatCounts() {
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        send("letters", 9, "k");
+        send("orders", 1, "4711");
+        int topicId = leader.topics.topic("orders").orElseThrow().topicId();
+        int queueId = search().find(ofId(id(1))).messages().get(0).queueId();
+        QueueRef billing = new QueueRef("billing", topicId, queueId);
+        consume(billing, new ProgressChange.Opened(0));
+        long now = leader.nowMillis.get();
+        Lease lease = new Lease(1, now + 1000, 5, "c1", 0, true);
+
+        consume(billing, new ProgressChange.Leased(0, 1, lease.undone()));
+        assertThat(life(id(1)).fates()).extracting(Life.Fate::state).containsExactly(Life.State.UNREAD);
+
+        consume(billing, new ProgressChange.Leased(0, 1, lease));
+        assertThat(bury(billing, 6)).isEqualTo(ReleaseApplier.Outcome.NO_CAUSE);
+        assertThat(life(id(1)).events())
+                .extracting(Life.Event::what)
+                .containsExactly(Life.What.STORED, Life.What.TAKEN);
+
+        assertThat(bury(billing, 5)).isEqualTo(ReleaseApplier.Outcome.DONE);
+        assertThat(life(id(1)).events()).extracting(Life.Event::what).endsWith(Life.What.DEAD_LETTER);
+        assertThat(stateIn(topicId)).isEqualTo(Life.State.DEAD_LETTER);
+
+        consume(billing, new ProgressChange.Sought(0, 6));
+        consume(billing, new ProgressChange.Leased(0, 1, new Lease(1, now + 1000, 7, "c1", 0, true)));
+        consume(billing, new ProgressChange.Acked(0, 1));
+        assertThat(stateIn(topicId)).isEqualTo(Life.State.DONE);
+    }
+
+    @Test
+    void aGroupThatIsMovedChangesNothingForMessagesThatItWasDoneWithOrNeverHad() {
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        send("orders", 1, "4711");
+        int topicId = leader.topics.topic("orders").orElseThrow().topicId();
+        int queueId = search().find(ofId(id(1))).messages().get(0).queueId();
+        QueueRef billing = new QueueRef("billing", topicId, queueId);
+        QueueRef audit = new QueueRef("audit", topicId, queueId);
+        consume(audit, new ProgressChange.Opened(0));
+        consume(audit, new ProgressChange.Sought(0, 6));
+        consume(billing, new ProgressChange.Opened(0));
+        Lease lease = new Lease(1, leader.nowMillis.get() + 1000, 5, "c1", 0, true);
+        consume(billing, new ProgressChange.Leased(0, 1, lease));
+        consume(billing, new ProgressChange.Acked(0, 1));
+        consume(billing, new ProgressChange.Sought(1, 6));
+        consume(billing, new ProgressChange.Skipped(1));
+        // As where messages come in order.
+        consume(billing, new ProgressChange.Sought(0, 7), new ProgressChange.Acked(0, 1));
+
+        assertThat(life(id(1)).events())
+                .extracting(Life.Event::what)
+                .containsExactly(Life.What.STORED, Life.What.TAKEN, Life.What.ACKNOWLEDGED);
+        assertThat(life(id(1)).fates())
+                .extracting(Life.Fate::state)
+                .containsExactly(Life.State.UNREAD, Life.State.DONE);
+
+        consume(billing, new ProgressChange.Sought(0, 8));
+        consume(billing, new ProgressChange.Leased(0, 1, lease));
+        consume(billing, new ProgressChange.Skipped(0), new ProgressChange.Acked(0, 1));
+        consume(billing, new ProgressChange.Sought(1, 9));
+
+        assertThat(life(id(1)).events())
+                .extracting(Life.Event::what)
+                .endsWith(Life.What.ACKNOWLEDGED, Life.What.WENT_BACK, Life.What.TAKEN, Life.What.PASSED_OVER);
+        assertThat(life(id(1)).fates())
+                .extracting(Life.Fate::state)
+                .containsExactly(Life.State.UNREAD, Life.State.PASSED_OVER);
+    }
+
+    @Test
+    void aTransactionIsToldAsOneAlsoIfTheLogHasItsEndAlone() {
+        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        assertThat(send("bills", id(1), "4711", SystemProperties.newBuilder().setMessageType(MessageType.TRANSACTION)))
+                .isEqualTo(Code.OK);
+        delay(2, 1);
+        List<Long> tickets = new ArrayList<>();
+        leader.waiting.scanInLog(0, Long.MAX_VALUE, message -> tickets.add(message.ticket()));
+        long last = leader.raft.status().lastIndex();
+        for (int i = 0; i < 2; i++) {
+            WaitingMessage held = leader.waiting
+                    .find(tickets.get(i))
+                    .flatMap(leader.bodies::whole)
+                    .orElseThrow();
+            leader.commit(new Release(
+                    leader.nowMillis.get(),
+                    new Release.Due(List.of(held.ticket())),
+                    batch(held.topicId(), held.bytes())));
+        }
+        leader.raft.trim(last);
+
+        assertThat(life(id(1)).events()).extracting(Life.Event::what).containsExactly(Life.What.COMMITTED);
+        assertThat(life(id(2)).events()).extracting(Life.Event::what).containsExactly(Life.What.CAME_DUE);
+    }
+
+    private PublishBatch batch(int topicId, ByteBuffer message) {
+        return new PublishBatch.Builder(
+                        topicId, 0, leader.nowMillis.get(), PublishBatch.ClientHash.NONE, 1, message.remaining())
+                .add(message, message.position(), message.remaining(), 0)
+                .build();
+    }
+
+    private Life.State stateIn(int topicId) {
+        return life(id(1)).fates().stream()
+                .filter(fate -> fate.place().topicId() == topicId)
+                .findFirst()
+                .orElseThrow()
+                .state();
+    }
+
+    /** Moves the group's first message to the topic "letters". */
+    private ReleaseApplier.Outcome bury(QueueRef queue, long nonce) {
+        ByteBuffer message = search().find(ofId(id(1))).messages().get(0).bytes();
+        PublishBatch letter = batch(leader.topics.topic("letters").orElseThrow().topicId(), message);
+        return leader.commit(
+                new Release(
+                        leader.nowMillis.get(),
+                        new Release.Settled(queue.group(), queue.topicId(), queue.queueId(), 0, nonce),
+                        letter),
+                ReleaseApplier.Outcome.class);
+    }
+
+    /** Older programs named files so where the language of the system has Persian digits. */
+    @Test
+    void filtersInOtherDigitsAreUsedOn() throws IOException {
+        for (int i = 0; i < 100; i++) {
+            send("orders", i, "key" + i);
+        }
+        awaitIndex();
+        indexer.orElseThrow().close();
+        Set<Long> made = Set.copyOf(indexer.orElseThrow().files().parts().keySet());
+        Files.move(folder.resolve("0000000001.filters"), folder.resolve("\u06F0".repeat(9) + "\u06F1.filters"));
+
+        try (PartFiles files = PartFiles.open(new FileSystemDisk(), folder)) {
+            assertThat(files.parts().keySet()).isEqualTo(made).isNotEmpty();
+        }
+    }
+}

@@ -1,0 +1,83 @@
+package io.argosy.broker.protocol.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.auth.PeerAuthenticator;
+import io.argosy.wire.auth.PeerProver;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.io.ByteArrayInputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class AdminListenerTest {
+
+    private static final ClusterSecret SECRET = WatchedParts.SECRET;
+
+    @TempDir
+    Path folder;
+
+    /** Network threads carry heartbeats: of whatever a command looks at, nothing may be looked at there. */
+    @Test
+    void noCommandRunsOnANetworkThread() throws Exception {
+        SecureRandom random = new SecureRandom();
+        PeerProver prover = new PeerProver(SECRET, "test/1", random, Duration.ofSeconds(10));
+        WatchedParts watched = new WatchedParts(folder);
+        AdminListener listener = new AdminListener(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                watched.parts(),
+                replica -> Optional.empty(),
+                new PeerAuthenticator(SECRET, random, System::nanoTime),
+                prover,
+                InstantSource.system());
+        ManagedChannel channel =
+                prover.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), listener.port()), 1 << 20);
+        try {
+            prover.prove(channel).get(60, TimeUnit.SECONDS);
+            for (MethodDescriptor<?, ?> method :
+                    AdminGrpc.getServiceDescriptor().getMethods()) {
+                if (!method.equals(AdminGrpc.getRaiseFeaturesMethod())) { // waits for the others
+                    ended(channel, method).get(60, TimeUnit.SECONDS);
+                }
+            }
+        } finally {
+            channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
+            listener.close();
+            watched.close();
+        }
+
+        assertThat(watched.threads()).hasSizeGreaterThan(5).allMatch(thread -> thread.startsWith("admin-"));
+    }
+
+    private static <Q, A> CompletableFuture<Status> ended(ManagedChannel channel, MethodDescriptor<Q, A> method) {
+        CompletableFuture<Status> ended = new CompletableFuture<>();
+        ClientCall<Q, A> call = channel.newCall(method, CallOptions.DEFAULT);
+        call.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onClose(Status status, Metadata trailers) {
+                        ended.complete(status);
+                    }
+                },
+                new Metadata());
+        call.request(2);
+        call.sendMessage(method.parseRequest(new ByteArrayInputStream(new byte[0])));
+        call.halfClose();
+        return ended;
+    }
+}

@@ -1,0 +1,97 @@
+package io.argosy.broker.protocol.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import io.argosy.broker.leader.core.Timers;
+import java.time.Duration;
+import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+final class LogLevelsTest {
+
+    private static final Duration TEN_MINUTES = Duration.ofMinutes(10);
+
+    private final LoggerContext loggers = new LoggerContext();
+    private final Logger leases = loggers.getLogger("io.argosy.broker.leader.leases.Subscription");
+    private final Logger raft = loggers.getLogger("io.argosy.raft.node.Replica");
+    private final Logger library = loggers.getLogger("io.grpc.Server");
+    private final TreeMap<Long, Runnable> due = new TreeMap<>();
+    private final LogLevels levels = new LogLevels(loggers, new Timers() {
+        @Override
+        public long nanoTime() {
+            return 0;
+        }
+
+        @Override
+        public Handle schedule(long delayNanos, Runnable action) {
+            due.put(delayNanos, action);
+            return () -> due.remove(delayNanos);
+        }
+    });
+
+    @BeforeEach
+    void asAtTheStart() {
+        loggers.getLogger(Logger.ROOT_LOGGER_NAME).setLevel(Level.INFO);
+    }
+
+    private void passTo(Duration time) {
+        while (!due.isEmpty() && due.firstKey() <= time.toNanos()) {
+            due.pollFirstEntry().getValue().run();
+        }
+    }
+
+    @Test
+    void aPartLogsMoreAndIsBackAfterTenMinutes() {
+        assertThat(levels.set("debug", "leases", TEN_MINUTES)).isEmpty();
+        passTo(TEN_MINUTES.minusSeconds(1));
+        assertThat(leases.isDebugEnabled()).isTrue();
+        assertThat(raft.isDebugEnabled()).isFalse();
+
+        passTo(TEN_MINUTES);
+
+        assertThat(leases.getEffectiveLevel()).isEqualTo(Level.INFO);
+    }
+
+    @Test
+    void theLaterCommandCountsAndTheLevelOfTheStartComesBack() {
+        assertThat(levels.set("debug", "raft", Duration.ofMinutes(1))).isEmpty();
+        assertThat(levels.set("trace", "raft", TEN_MINUTES)).isEmpty();
+
+        passTo(Duration.ofMinutes(1));
+        assertThat(raft.getEffectiveLevel()).isEqualTo(Level.TRACE);
+        passTo(TEN_MINUTES);
+        assertThat(raft.getEffectiveLevel()).isEqualTo(Level.INFO);
+    }
+
+    @Test
+    void aPartThatHasNotRunYetLogsMoreOnceItDoes() {
+        assertThat(levels.set("debug", "retention", TEN_MINUTES)).isEmpty();
+
+        assertThat(loggers.getLogger("io.argosy.broker.leader.retention.Retention")
+                        .isDebugEnabled())
+                .isTrue();
+    }
+
+    @Test
+    void librariesAreLeftAlone() {
+        assertThat(levels.set("trace", "", TEN_MINUTES)).isEmpty();
+
+        assertThat(raft.isTraceEnabled()).isTrue();
+        assertThat(library.isDebugEnabled()).isFalse();
+    }
+
+    @Test
+    void whatMakesNoSenseIsRefusedWithWhatDoes() {
+        assertThat(levels.set("debug", "lease", TEN_MINUTES))
+                .contains(
+                        "there is no such component; use one of the components that have written log messages so far: broker, leases, raft, raft.node");
+        assertThat(levels.set("loud", "", TEN_MINUTES)).isPresent();
+        assertThat(levels.set("debug", "", Duration.ZERO)).isPresent();
+        assertThat(levels.set("debug", "", Duration.ofHours(25))).isPresent();
+        assertThat(due).isEmpty();
+    }
+}

@@ -1,0 +1,22 @@
+package io.argosy.broker.protocol.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.proto.v1.ListTransactionsRequest;
+import org.junit.jupiter.api.Test;
+
+class TransactionCommandsTest {
+
+    private static String note(int asked, int listed, boolean more) {
+        return TransactionCommands.listed(
+                        ListTransactionsRequest.newBuilder().setLimit(asked).build(), listed, more)
+                .getMessage();
+    }
+
+    @Test
+    void aListThatIsShorterThanWasAskedForSaysSo() {
+        assertThat(note(50_000, 10_000, true)).contains("only the oldest 10000 open transactions are listed");
+        assertThat(note(50_000, 10_000, false)).isEmpty();
+        assertThat(note(100, 100, true)).as("as many as were asked for").isEmpty();
+    }
+}

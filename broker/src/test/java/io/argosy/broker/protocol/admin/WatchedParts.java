@@ -1,0 +1,104 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.LoneLeader;
+import io.argosy.broker.leader.access.ClientRights;
+import io.argosy.broker.leader.core.Access;
+import io.argosy.broker.leader.core.Timers;
+import io.argosy.broker.leader.timer.AskedTransactions;
+import io.argosy.proto.v1.ReloadResponse;
+import io.argosy.raft.RaftNode;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.auth.PeerProver;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * What operators' calls look at, of a broker without topics and groups: notes the threads on which parts of it are
+ * called.
+ */
+final class WatchedParts implements AutoCloseable {
+
+    static final ClusterSecret SECRET = ClusterSecret.of("a secret for these tests".getBytes(StandardCharsets.UTF_8));
+
+    private static final InstantSource CLOCK = InstantSource.system();
+
+    /** By method of a part, and each on which it was called. */
+    private final Set<String> threads = ConcurrentHashMap.newKeySet();
+
+    private final LoneLeader leader;
+    private final AdminParts parts;
+
+    /** @param folder for files that the parts need */
+    WatchedParts(Path folder) throws IOException {
+        leader = new LoneLeader(Access.OPEN, folder);
+        parts = new AdminParts(
+                "g1",
+                watched(RaftNode.class, Optional.of(leader.raft())),
+                leader.state(),
+                leader.leading(),
+                response -> seen("more"),
+                new StopReports(CLOCK),
+                watched(AskedTransactions.class, Optional.empty()),
+                watched(AdminParts.Messages.class, Optional.empty()),
+                new ClientRights(SECRET, CLOCK),
+                SECRET,
+                new AdminParts.Controls(
+                        time -> seen("drain"),
+                        request -> ReloadResponse.getDefaultInstance(),
+                        watched(Timers.class, Optional.empty())));
+    }
+
+    AdminParts parts() {
+        return parts;
+    }
+
+    Set<String> threads() {
+        return threads;
+    }
+
+    OperatorCalls calls() {
+        LeaderAdmin others = new LeaderAdmin(
+                replica -> Optional.empty(),
+                new PeerProver(SECRET, "test/1", new SecureRandom(), Duration.ofSeconds(10)));
+        return new OperatorCalls(
+                parts,
+                others,
+                new FeatureCalls(parts.leading().upgrade(), others),
+                new Changes(parts, others, CLOCK),
+                CLOCK);
+    }
+
+    /** Notes its caller's thread, and fails if there is nothing that answers. */
+    private <T> T watched(Class<T> part, Optional<T> answers) {
+        return part.cast(Proxy.newProxyInstance(
+                part.getClassLoader(), new Class<?>[] {part}, (proxy, method, arguments) -> {
+                    String what = part.getSimpleName() + "." + method.getName();
+                    seen(what);
+                    try {
+                        return method.invoke(
+                                answers.orElseThrow(() -> new IllegalStateException("not for this test: " + what)),
+                                arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                }));
+    }
+
+    private void seen(String what) {
+        threads.add(Thread.currentThread().getName() + " " + what);
+    }
+
+    @Override
+    public void close() {
+        leader.close();
+    }
+}

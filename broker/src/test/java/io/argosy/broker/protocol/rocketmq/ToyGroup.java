@@ -1,0 +1,81 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.raft.FreePort;
+import io.argosy.raft.ReplicaId;
+import io.argosy.server.listener.ServerTls;
+import io.argosy.wire.tls.SelfSignedCertificate;
+import java.net.InetSocketAddress;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Three toy replicas in one process, without a leader until the test elects one. */
+final class ToyGroup {
+
+    /** For clients that do not retry: on a busy machine, connecting to the leader can outlast the default hold. */
+    static final RelayLimits LONG_HOLD = new RelayLimits(
+            Duration.ofMinutes(1),
+            RelayLimits.DEFAULT.answerMargin(),
+            RelayLimits.DEFAULT.heldBytesMax(),
+            RelayLimits.DEFAULT.pauseMin(),
+            RelayLimits.DEFAULT.pauseMax());
+
+    final ToyStore store = new ToyStore();
+    final List<ToyReplica> replicas = new ArrayList<>();
+    private long term;
+
+    ToyGroup(RelayLimits limits) throws Exception {
+        ServerTls tls = ServerTls.of(SelfSignedCertificate.create("toy", Instant.now(), new SecureRandom()));
+        Map<ReplicaId, InetSocketAddress> peers = new HashMap<>();
+        for (int id = 1; id <= 3; id++) {
+            peers.put(new ReplicaId(id), FreePort.address());
+        }
+        for (int id = 1; id <= 3; id++) {
+            replicas.add(new ToyReplica(id, peers, store, tls, limits));
+        }
+        var addresses = replicas.stream().map(ToyReplica::address).toList();
+        replicas.forEach(replica -> replica.knows(addresses));
+    }
+
+    ToyReplica replica(int id) {
+        return replicas.get(id - 1);
+    }
+
+    /** Everybody learns of the new leader. */
+    void elect(int leader) {
+        term++;
+        for (ToyReplica replica : replicas) {
+            if (replica.id == leader) {
+                replica.leadership.leads(term, leader);
+            } else {
+                replica.leadership.follows(term, leader);
+            }
+        }
+    }
+
+    void loseLeader() {
+        term++;
+        replicas.forEach(replica -> replica.leadership.lost(term));
+    }
+
+    /** The leader no longer hears the others, which have no leader yet. */
+    void cutOff(int leader) {
+        replica(leader).leadership.lost(term);
+    }
+
+    /** As users type it. */
+    String endpoints() {
+        return String.join(
+                ";", replicas.stream().map(r -> "127.0.0.1:" + r.plane.port()).toList());
+    }
+
+    void close() throws Exception {
+        for (ToyReplica replica : replicas) {
+            replica.close();
+        }
+    }
+}

@@ -1,0 +1,610 @@
+package io.argosy.broker.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.leader.publish.CompactBatches;
+import io.argosy.broker.leader.retention.DeletionsDue;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConfigureBrokerGroup;
+import io.argosy.broker.state.command.ConfigureGroup;
+import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.GroupSettings;
+import io.argosy.broker.state.command.Hold;
+import io.argosy.broker.state.command.HoldCompact;
+import io.argosy.broker.state.command.OldRetention;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.command.Release;
+import io.argosy.broker.state.command.ReleaseCompact;
+import io.argosy.broker.state.command.ResolveDeletion;
+import io.argosy.broker.state.command.Stage;
+import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.command.Undo;
+import io.argosy.broker.state.command.Undo.Result;
+import io.argosy.broker.state.command.Undo.Step;
+import io.argosy.broker.state.command.Until;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.group.ConsumeCommand;
+import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
+import io.argosy.broker.state.group.DeleteGroup;
+import io.argosy.broker.state.group.GroupViews.QueueView;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.QueueRef;
+import io.argosy.broker.state.pending.WaitingMessage;
+import io.argosy.broker.state.release.ReleaseApplier;
+import io.argosy.broker.state.settings.ChangedSettings;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.topic.TopicLimits;
+import io.argosy.broker.state.topic.TopicOutcome;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.topic.Topics.Change;
+import io.argosy.raft.Entry;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchBuilder;
+import io.argosy.wire.batch.CompactBatchBuilder.Labels;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Deletions and shorter retentions that are taken back, on the state machine. */
+final class UndoTest {
+
+    private static final long NOW = 1_700_000_000_000L;
+    private static final long MINUTE = 60_000;
+    private static final long UNTIL = NOW + Undo.DELETION.toMillis();
+    private static final Duration DAYS = Duration.ofDays(3);
+    private static final int ORDERS = 1;
+
+    private InMemoryStateStore store = new InMemoryStateStore();
+    private LeaderUnderTest leader = new LeaderUnderTest(store);
+
+    @BeforeEach
+    void createOrders() {
+        create("orders", 1);
+    }
+
+    private TopicOutcome create(String name, int queues) {
+        return leader.commit(new CreateTopic(NOW, name, queues, DAYS), TopicOutcome.class);
+    }
+
+    /** From what is stored, without an entry that is applied again. */
+    private void restart() {
+        leader.machine.flush();
+        store = store.crash();
+        leader = new LeaderUnderTest(store, leader.raft.entries());
+    }
+
+    private static PublishBatch batch(int topicId, int count) {
+        PublishBatch.Builder batch = new PublishBatch.Builder(topicId, 0, NOW, ClientHash.NONE, count, 2 * count);
+        for (int i = 0; i < count; i++) {
+            batch.add(ByteBuffer.wrap(new byte[] {0x22, 0}), 0, 2, 0);
+        }
+        return batch.build();
+    }
+
+    private void change(String group, int topicId, ProgressChange... changes) {
+        QueueRef queue = new QueueRef(group, topicId, 0);
+        leader.commit(new ConsumeCommand(
+                NOW,
+                List.of(group),
+                Stream.of(changes).map(change -> new QueueChange(queue, change)).toList()));
+    }
+
+    private void read(String group, int count) {
+        change(group, ORDERS, new ProgressChange.Opened(0), new ProgressChange.Acked(0, count));
+    }
+
+    private long lag(String group) {
+        return leader.progress.group(group).orElseThrow().queues().stream()
+                .mapToLong(QueueView::lag)
+                .sum();
+    }
+
+    private long messages(int topicId) {
+        return leader.queues.maxOffset(topicId, 0) - leader.queues.minOffset(topicId, 0);
+    }
+
+    private void delete(String topic) {
+        leader.commit(new DeleteTopic(NOW, topic, UNTIL));
+    }
+
+    private Result topic(int id, Step step, String name) {
+        return leader.commit(ResolveDeletion.ofTopic(NOW, id, step, UNTIL, NOW, name), Result.class);
+    }
+
+    private Result group(int id, Step step, String name) {
+        return leader.commit(ResolveDeletion.ofGroup(NOW, id, step, UNTIL, 90, name), Result.class);
+    }
+
+    private int rows(Family... families) {
+        List<byte[]> keys = new ArrayList<>();
+        for (Family family : families) {
+            store.scan(family, new byte[0], new byte[] {-1, -1, -1, -1, -1}, (key, value) -> keys.add(key));
+        }
+        return keys.size();
+    }
+
+    private List<Long> hold(int count, Until until) {
+        long index = leader.commit(new Hold(NOW, Collections.nCopies(count, until), batch(ORDERS, count)));
+        return IntStream.range(0, count)
+                .mapToObj(i -> WaitingMessage.ticket(index, i))
+                .toList();
+    }
+
+    private void release(List<Long> tickets) {
+        leader.commit(new Release(NOW, new Release.Due(tickets), batch(ORDERS, tickets.size())));
+    }
+
+    @Test
+    void aTopicComesBackWithItsMessagesItsReadersAndWhatWaited() {
+        for (int i = 0; i < 100; i++) {
+            leader.commit(batch(ORDERS, 1000));
+        }
+        read("billing", 50_000);
+        read("shipping", 40_000);
+        List<Long> delayed = hold(50, new Until.Time(NOW));
+        List<Long> open = hold(5, new Until.Commit());
+
+        delete("orders");
+        restart();
+
+        assertThat(leader.topics.all()).isEmpty();
+        assertThat(leader.topics.topic(ORDERS)).isEmpty();
+        assertThat(leader.progress.group("billing").orElseThrow().queues()).isEmpty();
+        assertThat(leader.progress.hadWhatIsStored("billing")).isTrue();
+
+        leader.commit(batch(ORDERS, 7)); // Refused.
+        change("billing", ORDERS, new ProgressChange.Acked(50_000, 10)); // Was under way.
+        release(delayed.subList(0, 30));
+        release(open.subList(0, 2));
+        restart();
+        assertThat(topic(ORDERS, Step.BACK, "orders")).isEqualTo(Result.DONE);
+        release(delayed);
+        release(open);
+        restart();
+
+        assertThat(leader.topics.topic("orders").map(TopicView::topicId)).contains(ORDERS);
+        assertThat(leader.messages(ORDERS, 0)).hasSize(100_055);
+        assertThat(lag("billing")).isEqualTo(50_045);
+        assertThat(lag("shipping")).isEqualTo(60_055);
+        assertThat(leader.waiting.totals().messages()).isZero();
+    }
+
+    @Test
+    void aBatchThatIsCommittedWhileItsTopicIsDeletedComesBackWithIt() {
+        leader.commit(new RaiseLevel(NOW, Feature.LEVEL_KNOWN));
+        CompactBatch batch =
+                CompactBatch.of(CompactBatches.command(CompactBatches.waiting(9, 0, 1, 0, 0, 0), NOW, ORDERS));
+        long first = WaitingMessage.ticket(leader.commit(new HoldCompact(NOW, "", "orders", batch)), 0);
+
+        delete("orders");
+        leader.commit(new ReleaseCompact(NOW, first, batch));
+        topic(ORDERS, Step.BACK, "orders");
+
+        assertThat(leader.messages(ORDERS, 0)).hasSize(3);
+    }
+
+    @Test
+    void aNameThatIsTakenCostsNoMessageOfEitherTopic() {
+        leader.commit(batch(ORDERS, 5));
+        delete("orders");
+        create("orders", 1);
+        leader.commit(batch(2, 3));
+        List<Change> heard = new ArrayList<>();
+        leader.topics.onChange(heard::add);
+
+        assertThat(topic(ORDERS, Step.BACK, "orders")).isEqualTo(Result.NAME_TAKEN);
+        assertThat(topic(ORDERS, Step.REPLACE, "orders")).isEqualTo(Result.DONE);
+        assertThat(topic(ORDERS, Step.REPLACE, "orders")).as("repeated").isEqualTo(Result.DONE);
+
+        assertThat(heard).hasExactlyElementsOfTypes(Change.Deleted.class, Change.Created.class);
+        restart();
+        assertThat(topic(2, Step.BACK, "orders-new")).isEqualTo(Result.DONE);
+        restart();
+        assertThat(leader.topics.all())
+                .extracting(topic -> topic.name() + " " + messages(topic.topicId()))
+                .containsExactly("orders 5", "orders-new 3");
+        assertThat(leader.topics.deleted()).isEmpty();
+    }
+
+    @Test
+    void whatPushConsumersHeldComesAgainSoonAndIsNoAttempt() {
+        leader.commit(batch(ORDERS, 2));
+        Lease pushed = new Lease(1, NOW + 180 * MINUTE, 5, "c", 0, true);
+        Lease asked = new Lease(1, NOW + 60 * MINUTE, 6, "d", 0, false);
+        change(
+                "billing",
+                ORDERS,
+                new ProgressChange.Opened(0),
+                new ProgressChange.Leased(0, 1, pushed),
+                new ProgressChange.Leased(1, 1, asked));
+
+        delete("orders");
+        topic(ORDERS, Step.BACK, "orders");
+        restart();
+
+        assertThat(leader.progress
+                        .copyOf(new QueueRef("billing", ORDERS, 0))
+                        .orElseThrow()
+                        .leases()
+                        .values())
+                .containsExactly(new Lease(0, NOW + 30_000, 5, "", 0, false), asked);
+    }
+
+    @Test
+    void theFirstBatchToANewNameIsNoRepetitionOfTheFirstToTheOldOne() {
+        leader.commit(new RaiseLevel(NOW, Feature.LEVEL_KNOWN));
+        ByteBuffer first = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS);
+        leader.raft.propose(first, Entry.crcOf(first), result -> {});
+        delete("orders");
+        topic(ORDERS, Step.BACK, "old-orders");
+        restart();
+
+        ByteBuffer next = CompactBatches.command(CompactBatches.batch(7, 0, 1, "b"), NOW, ORDERS);
+        leader.raft.propose(next, Entry.crcOf(next), result -> {});
+
+        assertThat(messages(ORDERS)).isEqualTo(2);
+    }
+
+    /** Replicas that do not know the level forget the producers, and all must hold the same. */
+    @ParameterizedTest
+    @CsvSource({"9, 2", "10, 1"})
+    void aBatchThatIsRepeatedAfterItsTopicCameBackIsStoredOnce(int level, int stored) {
+        leader.commit(new RaiseLevel(NOW, level));
+        ByteBuffer batch = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS);
+        leader.raft.propose(batch.duplicate(), Entry.crcOf(batch), result -> {});
+        delete("orders");
+        topic(ORDERS, Step.BACK, "orders");
+        restart();
+
+        leader.raft.propose(batch.duplicate(), Entry.crcOf(batch), result -> {});
+
+        assertThat(messages(ORDERS)).isEqualTo(stored);
+    }
+
+    /** As clients up to commit 87d45687 send, if the queue has left their route meanwhile. */
+    @ParameterizedTest
+    @CsvSource({"9, 1", "10, 1", "10, 5"})
+    void aProducerThatCountsFromOneAgainLosesNothing(int level, int lastSequence) {
+        leader.commit(new RaiseLevel(NOW, level));
+        send(lastSequence, Integer.MAX_VALUE);
+        delete("orders");
+        topic(ORDERS, Step.BACK, "orders");
+        restart();
+
+        send(1, Integer.MIN_VALUE);
+        send(1, Integer.MIN_VALUE);
+
+        assertThat(messages(ORDERS)).isEqualTo(2);
+    }
+
+    @Test
+    void whatWasRememberedBelowLevelTenIsForgottenAtTheReturn() {
+        leader.commit(new RaiseLevel(NOW, 9));
+        send(1, 100);
+        leader.commit(new RaiseLevel(NOW, 10));
+        delete("orders");
+        topic(ORDERS, Step.BACK, "orders");
+
+        send(1, 200);
+
+        assertThat(messages(ORDERS)).isEqualTo(2);
+    }
+
+    /** A batch that comes from a broker group that is down has a new sequence number, and its old ids. */
+    @Test
+    void aLateCopyIsKnownBehindABatchWithOlderIds() {
+        leader.commit(new RaiseLevel(NOW, Feature.LEVEL_KNOWN));
+        send(5, 200);
+        send(6, 100);
+        restart();
+
+        send(5, 200);
+        send(6, 100);
+
+        assertThat(messages(ORDERS)).isEqualTo(2);
+    }
+
+    private void send(long sequence, int idCounter) {
+        CompactBatchBuilder batch = new CompactBatchBuilder(new byte[8], "there");
+        batch.add(ByteBuffer.allocate(1));
+        byte[] sealed = ByteString.copyFrom(batch.seal(new Labels(0, 7, sequence, NOW, 1, idCounter))
+                        .toByteBuffer())
+                .toByteArray();
+        ByteBuffer command = CompactBatches.command(sealed, NOW, ORDERS);
+        leader.raft.propose(command, Entry.crcOf(command), result -> {});
+    }
+
+    @Test
+    void aReadThatWasUnderWayDoesNotTakeTheMessagesOfADeletedTopicForUnreadable() {
+        ByteBuffer batch = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS);
+        leader.raft.propose(batch, Entry.crcOf(batch), result -> {});
+
+        delete("orders");
+
+        assertThat(leader.messages(ORDERS, 0)).hasSize(1);
+    }
+
+    @Test
+    void noLetterGoesToADeletedTopic() {
+        create("letters", 1);
+        change(
+                "billing",
+                ORDERS,
+                new ProgressChange.Opened(0),
+                new ProgressChange.Leased(0, 1, new Lease(1, 9, 5, "c", 0, false)));
+        delete("letters");
+        Release letter = new Release(NOW, new Release.Settled("billing", ORDERS, 0, 0, 5), batch(2, 1));
+
+        assertThat(leader.commit(letter, ReleaseApplier.Outcome.class)).isEqualTo(ReleaseApplier.Outcome.NO_SUCH_QUEUE);
+        assertThat(messages(2)).isZero();
+    }
+
+    @Test
+    void aDeletedTopicKeepsItsRetention() {
+        leader.commit(new CreateTopic(NOW, "short", 1, Duration.ofMinutes(1)));
+        leader.commit(batch(ORDERS, 5));
+        delete("orders");
+
+        assertThat(leader.topics.retentions(NOW).orElseThrow().longest()).isEqualTo(DAYS);
+        leader.commit(new TrimLog(NOW + 10 * MINUTE, 0));
+        assertThat(messages(ORDERS)).isEqualTo(5);
+        leader.commit(new TrimLog(NOW + DAYS.toMillis() + 1, 0));
+        assertThat(messages(ORDERS)).isZero();
+    }
+
+    @Test
+    void afterADayNothingIsLeft() {
+        leader.commit(batch(ORDERS, 5));
+        read("billing", 2);
+        delete("orders");
+        leader.commit(new DeleteGroup(NOW, "billing", 7, UNTIL));
+        boolean[] leads = {true};
+        DeletionsDue due = new DeletionsDue(leader.state, leader.proposals, () -> leads[0], leader.clock);
+
+        leader.nowMillis.set(UNTIL - MINUTE);
+        due.check();
+        leader.nowMillis.set(UNTIL);
+        leads[0] = false;
+        due.check();
+        assertThat(leader.topics.deleted()).hasSize(1);
+        assertThat(leader.progress.deleted()).hasSize(1);
+
+        leads[0] = true;
+        due.check();
+        assertThat(rows(Family.TOPICS, Family.QUEUE_INDEX, Family.GROUPS, Family.PROGRESS))
+                .isZero();
+        assertThat(topic(ORDERS, Step.BACK, "orders")).isEqualTo(Result.MISSING);
+        assertThat(group(1, Step.BACK, "billing")).isEqualTo(Result.MISSING);
+    }
+
+    @Test
+    void theEndOfADayThatComesLateEndsNeitherWhatIsBackNorALaterDeletion() {
+        read("billing", 1);
+        assertThat(topic(ORDERS, Step.GONE, "")).isEqualTo(Result.MISSING);
+        assertThat(group(1, Step.GONE, "")).isEqualTo(Result.MISSING);
+        leader.commit(new DeleteTopic(NOW, "orders", UNTIL + 1));
+        leader.commit(new DeleteGroup(NOW, "billing", 7, UNTIL + 1));
+
+        assertThat(topic(ORDERS, Step.GONE, "")).isEqualTo(Result.MISSING);
+        assertThat(group(1, Step.GONE, "")).isEqualTo(Result.MISSING);
+        assertThat(leader.topics.deleted()).hasSize(1);
+        assertThat(leader.progress.deleted()).hasSize(1);
+    }
+
+    @Test
+    void theOldestDeletedTopicMakesRoomForQueuesButNotInVain() {
+        int wide = TopicLimits.QUEUES_MAX;
+        int most = (int) (TopicTable.GROUP_QUEUES_MAX / wide);
+        for (int i = 0; i < most; i++) {
+            create("wide" + i, wide);
+        }
+        leader.commit(new DeleteTopic(NOW, "orders", UNTIL - 1));
+
+        assertThat(create("more", wide)).isInstanceOf(TopicOutcome.TooManyQueues.class);
+        assertThat(leader.topics.deleted()).hasSize(1);
+
+        delete("wide0");
+        delete("wide1");
+        assertThat(create("more", wide)).isInstanceOf(TopicOutcome.Created.class);
+        restart();
+        assertThat(leader.topics.deleted()).extracting(TopicView::name).containsExactly("wide1");
+    }
+
+    @Test
+    void nothingComesBackInABrokerGroupThatIsGone() {
+        delete("orders");
+        long index = leader.commit(new ConfigureBrokerGroup(NOW, Stage.LEAVING, 0));
+        leader.commit(new ConfigureBrokerGroup(NOW, Stage.GONE, index));
+
+        assertThat(topic(ORDERS, Step.BACK, "orders")).isEqualTo(Result.MISSING);
+    }
+
+    @Test
+    void onlySoManyDeletionsAreKept() {
+        for (int i = 0; i <= Undo.DELETED_MAX; i++) {
+            create("t", 1);
+            leader.commit(new DeleteTopic(NOW, "t", UNTIL + i));
+            change("g", ORDERS);
+            leader.commit(new DeleteGroup(NOW, "g", 7, UNTIL + i));
+        }
+
+        assertThat(leader.topics
+                        .deleted()
+                        .mapToLong(TopicView::deletedUntilMillis)
+                        .min())
+                .hasValue(UNTIL + 1);
+        assertThat(leader.progress.deleted().get(0).untilMillis()).isEqualTo(UNTIL + 1);
+        assertThat(rows(Family.GROUPS)).isEqualTo(Undo.DELETED_MAX);
+    }
+
+    private void attempts(String group, int number, long changedMillis) {
+        GroupSettings settings =
+                new GroupSettings(Optional.of(number), Optional.empty(), Optional.empty(), Optional.empty());
+        leader.commit(new ConfigureGroup(NOW, group, settings.changedAt(changedMillis)));
+    }
+
+    @Test
+    void aGroupComesBackWithItsProgressAndSettingsAndWithoutOldHandles() {
+        leader.commit(batch(ORDERS, 10));
+        read("billing", 6);
+        attempts("billing", 3, NOW - 5);
+        leader.commit(new DeleteGroup(NOW, "billing", 7, UNTIL));
+        restart();
+        assertThat(leader.progress.groups()).isEmpty();
+        assertThat(leader.progress.unread(ORDERS)).as("it holds no log").isEmpty();
+        read("billing", 1);
+        attempts("billing", 9, NOW + 5);
+        GroupSettings ofTheOther = leader.progress.settings("billing");
+
+        assertThat(group(1, Step.BACK, "billing")).isEqualTo(Result.NAME_TAKEN);
+        assertThat(group(1, Step.REPLACE, "billing")).isEqualTo(Result.DONE);
+        assertThat(group(1, Step.REPLACE, "billing")).as("repeated").isEqualTo(Result.DONE);
+        restart();
+        assertThat(group(2, Step.BACK, "billing-new")).isEqualTo(Result.DONE);
+        restart();
+
+        assertThat(lag("billing")).isEqualTo(4);
+        assertThat(lag("billing-new")).isEqualTo(9);
+        assertThat(leader.progress.settings("billing").attempts()).contains(3);
+        assertThat(leader.progress.wants("billing", ofTheOther, NOW))
+                .as("from a broker group that still has the other one")
+                .isFalse();
+        assertThat(leader.progress.handlesFrom("billing")).isEqualTo(90);
+        assertThat(rows(Family.GROUPS)).isEqualTo(2);
+    }
+
+    @Test
+    void aDeletedGroupForgetsATopicThatIsGoneForGood() {
+        read("billing", 6);
+        leader.commit(new DeleteGroup(NOW, "billing", 7, UNTIL));
+
+        leader.commit(new DeleteTopic(NOW, "orders"));
+
+        assertThat(leader.progress.deleted().get(0).topicIds()).isEmpty();
+        assertThat(rows(Family.PROGRESS)).isZero();
+    }
+
+    private void keepFor(Duration retention, long afterMinutes) {
+        long now = NOW + afterMinutes * MINUTE;
+        TopicSettings settings = new TopicSettings(Optional.empty(), Optional.of(retention));
+        leader.commit(new ConfigureTopic(now, "orders", settings.changedAt(now).keeping(OldRetention.forAnHour(now))));
+    }
+
+    private long messagesAfterTrim(long afterMinutes) {
+        leader.commit(new TrimLog(NOW + afterMinutes * MINUTE, 0));
+        restart();
+        return messages(ORDERS);
+    }
+
+    @Test
+    void aShorterRetentionThatIsTakenBackWithinTheHourDeletesNothing() {
+        leader.commit(batch(ORDERS, 5));
+        keepFor(Duration.ofHours(1), 600);
+        assertThat(messagesAfterTrim(659)).isEqualTo(5);
+        assertThat(leader.topics.retentions(NOW + 659 * MINUTE).orElseThrow().longest())
+                .isEqualTo(DAYS);
+
+        keepFor(DAYS, 659);
+
+        assertThat(messagesAfterTrim(800)).isEqualTo(5);
+    }
+
+    @Test
+    void aShorterRetentionCountsAfterAnHourHoweverOftenItIsSaid() {
+        leader.commit(batch(ORDERS, 5));
+        keepFor(Duration.ofHours(1), 600);
+        keepFor(Duration.ofHours(1), 650);
+
+        assertThat(messagesAfterTrim(661)).isZero();
+    }
+
+    @Test
+    void ofTwoChangesWithinTheHourTheLongestCounts() {
+        leader.commit(batch(ORDERS, 5));
+        keepFor(Duration.ofHours(1), 600);
+        keepFor(Duration.ofHours(2), 630);
+
+        assertThat(messagesAfterTrim(689)).isEqualTo(5);
+        assertThat(messagesAfterTrim(691)).isZero();
+    }
+
+    @Test
+    void atOnceEndsTheHour() {
+        leader.commit(batch(ORDERS, 5));
+        keepFor(Duration.ofHours(1), 600);
+
+        leader.commit(new ConfigureTopic(
+                NOW + 601 * MINUTE, "orders", new TopicSettings(Optional.empty(), Optional.of(Duration.ofHours(1)))));
+
+        assertThat(messagesAfterTrim(602)).isZero();
+    }
+
+    @Test
+    void aBrokerGroupThatCopiesAShorterRetentionHasAnHourOfItsOwn() {
+        LeaderUnderTest other = new LeaderUnderTest(new InMemoryStateStore());
+        other.commit(new CreateTopic(NOW, "orders", 1, DAYS));
+        keepFor(Duration.ofHours(1), 0);
+        ByteBuffer copy = new ChangedSettings(leader.topics, leader.progress)
+                .page("")
+                .copies()
+                .get(0)
+                .encode();
+        ChangedSettings theirs = new ChangedSettings(other.topics, other.progress);
+
+        other.commit(theirs.news(copy, NOW + 300 * MINUTE).orElseThrow());
+
+        TopicView copied = other.topics.topic("orders").orElseThrow();
+        assertThat(copied.retentionAt(NOW + 359 * MINUTE)).isEqualTo(DAYS);
+        assertThat(copied.retentionAt(NOW + 360 * MINUTE)).hasHours(1);
+        assertThat(theirs.news(copy, NOW + 301 * MINUTE)).isEmpty();
+    }
+
+    @Test
+    void thePlaceThatComesBackLastDoesNotShortenTheRetentionOfTheOthers() {
+        LeaderUnderTest other = new LeaderUnderTest(new InMemoryStateStore());
+        other.commit(new CreateTopic(NOW, "orders", 1, Duration.ofHours(1)));
+        delete("orders");
+        other.commit(new DeleteTopic(NOW, "orders", UNTIL));
+
+        topic(ORDERS, Step.REPLACE, "orders");
+        other.commit(ResolveDeletion.ofTopic(NOW + 5, ORDERS, Step.REPLACE, UNTIL, NOW, "orders"));
+
+        TopicSettings longer = leader.topics.topic("orders").orElseThrow().shared();
+        TopicSettings shorter = other.topics.topic("orders").orElseThrow().shared();
+        assertThat(longer.isNewerThan(shorter)).isTrue();
+    }
+
+    @Test
+    void commandsComeBackFromTheirBytesAndThoseForGoodAreOfTheFirstLayout() {
+        DeleteTopic topic = new DeleteTopic(3, "Grüße", UNTIL);
+        DeleteGroup group = new DeleteGroup(3, "Grüße", 7, UNTIL);
+        ResolveDeletion topicBack = ResolveDeletion.ofTopic(3, 4, Step.REPLACE, UNTIL, 7, "Grüße");
+        ResolveDeletion groupBack = ResolveDeletion.ofGroup(3, 4, Step.REPLACE, UNTIL, 7, "Grüße");
+
+        assertThat(DeleteTopic.decode(topic.encode())).isEqualTo(topic);
+        assertThat(DeleteGroup.decode(group.encode())).isEqualTo(group);
+        assertThat(ResolveDeletion.decode(topicBack.encode())).isEqualTo(topicBack);
+        assertThat(ResolveDeletion.decode(groupBack.encode())).isEqualTo(groupBack);
+        assertThat(Command.versionOf(new DeleteTopic(3, "t").encode())).isOne();
+        assertThat(Command.versionOf(new DeleteGroup(3, "g", 7).encode())).isOne();
+    }
+}

@@ -1,0 +1,248 @@
+package io.argosy.broker.state.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+
+/** The bytes are stored in logs: a change here needs a new layout version. */
+class CommandsTest {
+
+    private static PublishBatch batch() {
+        ByteBuffer source = ByteBuffer.wrap("--onetwo!".getBytes(StandardCharsets.US_ASCII));
+        return new PublishBatch.Builder(7, 3, 0x0102030405060708L, new ClientHash(1, 2), 2, 6)
+                .add(source, 2, 3, 0x55)
+                .add(source, 5, 3, 0)
+                .build();
+    }
+
+    private static String hex(ByteBuffer bytes) {
+        byte[] copy = new byte[bytes.remaining()];
+        bytes.get(copy);
+        return HexFormat.of().formatHex(copy);
+    }
+
+    @Test
+    void publishHasItsLayout() {
+        assertThat(hex(batch().encode()))
+                .isEqualTo("0101" + "0102030405060708" + "00000007" + "00000003" + "0000000000000001"
+                        + "0000000000000002" + "0002" + "0000000300000055" + "0000000300000000" + "6f6e65" + "74776f");
+    }
+
+    @Test
+    void publishIsReadBack() {
+        PublishBatch read = PublishBatch.of(batch().encode());
+
+        assertThat(read.topicId()).isEqualTo(7);
+        assertThat(read.queueId()).isEqualTo(3);
+        assertThat(read.timestampMillis()).isEqualTo(0x0102030405060708L);
+        assertThat(read.clientHashHigh()).isEqualTo(1);
+        assertThat(read.clientHashLow()).isEqualTo(2);
+        assertThat(read.count()).isEqualTo(2);
+        assertThat(hex(read.message(0))).isEqualTo("6f6e65");
+        assertThat(hex(read.message(1))).isEqualTo("74776f");
+        assertThat(read.tagHash(0)).isEqualTo(0x55);
+        assertThat(read.encode().capacity() - 6).isEqualTo(PublishBatch.overheadBytes(2));
+    }
+
+    @Test
+    void whatIsForgottenHasItsLayout() {
+        Forget forget = new Forget(1, List.of(2L, 3L));
+
+        assertThat(hex(forget.encode()))
+                .isEqualTo("0f01" + "0000000000000001" + "00000002" + "0000000000000002" + "0000000000000003");
+        assertThat(Forget.decode(forget.encode())).isEqualTo(forget);
+    }
+
+    @Test
+    void filtersOfAGroupHaveTheirLayout() {
+        KeepFilters keep = new KeepFilters(
+                1, "g", 7, List.of(new KeptFilter(false, "a", 258), new KeptFilter(true, "b = 'é'", 0)));
+
+        assertThat(hex(keep.encode()))
+                .isEqualTo("1001" + "0000000000000001" + "0001" + "67" + "00000007" + "0002" + "0000000000000102" + "00"
+                        + "0001" + "61" + "0000000000000000" + "01" + "0008" + "62203d2027c3a927");
+        assertThat(KeepFilters.decode(keep.encode())).isEqualTo(keep);
+    }
+
+    @Test
+    void notesOfChangesHaveTheirLayout() {
+        NoteChange note = new NoteChange(1, 258, ByteBuffer.wrap(new byte[] {7, 8}));
+
+        assertThat(hex(note.encode()))
+                .isEqualTo("1201" + "0000000000000001" + "0000000000000102" + "00000002" + "0708");
+        assertThat(NoteChange.decode(note.encode())).isEqualTo(note);
+
+        NoteChange inRoom = new NoteChange(1, NoteChange.NEW, "ab", 5, ByteBuffer.wrap(new byte[] {7, 8}));
+        assertThat(hex(inRoom.encode()))
+                .isEqualTo("1202" + "0000000000000001" + "0000000000000000" + "0002" + "6162" + "00000005" + "00000002"
+                        + "0708");
+        assertThat(NoteChange.decode(inRoom.encode())).isEqualTo(inRoom);
+    }
+
+    @Test
+    void topicCommandsHaveTheirLayout() {
+        CreateTopic create = new CreateTopic(1, "ab", 8, Duration.ofMillis(258));
+        DeleteTopic delete = new DeleteTopic(1, "ab");
+        TrimLog trim = new TrimLog(1, 9);
+
+        assertThat(hex(create.encode()))
+                .isEqualTo("0201" + "0000000000000001" + "00000008" + "0000000000000102" + "0002" + "6162");
+        assertThat(hex(delete.encode())).isEqualTo("0301" + "0000000000000001" + "0002" + "6162");
+        assertThat(hex(trim.encode())).isEqualTo("0501" + "0000000000000001" + "0000000000000009");
+        assertThat(CreateTopic.decode(create.encode())).isEqualTo(create);
+        assertThat(DeleteTopic.decode(delete.encode())).isEqualTo(delete);
+        assertThat(TrimLog.decode(trim.encode())).isEqualTo(trim);
+    }
+
+    @Test
+    void whatWaitsHasItsLayoutAndAHalfMessageNoTime() {
+        Hold hold = new Hold(1, List.of(new Until.Time(258), new Until.Commit()), batch());
+
+        assertThat(hex(hold.encode()))
+                .isEqualTo("0901" + "0000000000000001" + "0002" + "0000000000000102" + "0000000000000000"
+                        + hex(batch().encode()));
+        assertThat(Hold.decode(hold.encode()).untils()).isEqualTo(hold.untils());
+        Hold ofUser = new Hold(1, List.of(new Until.Commit(), new Until.Commit()), batch(), "ab");
+        assertThat(hex(ofUser.encode()))
+                .isEqualTo("0902" + "0000000000000001" + "0002" + "00".repeat(16) + "0002" + "6162"
+                        + hex(batch().encode()));
+        assertThat(Hold.decode(ofUser.encode()).user()).isEqualTo("ab");
+        assertThatThrownBy(() -> new Until.Time(0)).isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
+    void keepHasItsBytes() {
+        Keep keep = new Keep(1, List.of(new Keep.Message(0x30002, 7, ByteBuffer.wrap(new byte[] {9, 8}))));
+        ByteBuffer bytes = ByteBuffer.wrap(HexFormat.of()
+                .parseHex("1601" + "0000000000000001" + "00000001" + "0000000000030002" + "00000007" + "000000020908"
+                        + "00000000"));
+
+        assertThat(keep.encode()).isEqualTo(bytes);
+        assertThat(Keep.decode(bytes)).isEqualTo(keep);
+        assertThatThrownBy(() -> Keep.decode(bytes.slice(0, bytes.limit() - 1)))
+                .isInstanceOf(IllegalArgumentException.class);
+    }
+
+    private static Release release() {
+        return new Release(1, new Release.Settled("g", 2, 3, 4, 5), batch());
+    }
+
+    private static GroupSettings groupSettings() {
+        return new GroupSettings(
+                Optional.of(5),
+                Optional.of(List.of(Duration.ofSeconds(1), Duration.ofMinutes(1))),
+                Optional.of(GroupSettings.Start.LATEST),
+                Optional.of(new GroupSettings.Pause(258, "é")),
+                Optional.of(Duration.ofHours(1)));
+    }
+
+    @Test
+    void releaseHoldsItsMessagesAsTheyWouldStandAlone() {
+        ByteBuffer payload = release().encode();
+
+        assertThat(hex(payload.duplicate()))
+                .startsWith("0a01" + "0000000000000001" + "0001" + "04" + "0000001b" + "0001" + "67" + "00000002"
+                        + "00000003" + "0000000000000004" + "0000000000000005");
+        assertThat(Release.decode(payload).cause()).isEqualTo(release().cause());
+        assertThat(Release.targetGroupOf(payload)).isEmpty();
+        assertThat(Release.storedBy(payload)).isEqualTo(batch().encode());
+        assertThat(Release.storedBy(batch().encode())).isEqualTo(batch().encode());
+    }
+
+    @Test
+    void messagesOfSeveralQueuesAreReadBackWithTheirPlaces() {
+        int count = batch().count();
+        Release.Together cause = new Release.Together(
+                List.of(new Release.Place(7, 8, count)),
+                List.of(new Release.Settled("g", 2, 3, 4, 5), new Release.Settled("é", 6, 7, 8, 9)));
+        ByteBuffer payload = new Release(1, cause, batch()).encode();
+
+        assertThat(hex(payload.duplicate())).startsWith("0a01" + "0000000000000001" + "0001" + "05");
+        assertThat(Release.decode(payload).cause()).isEqualTo(cause);
+        assertThat(batch().part(1, count - 1).message(0)).isEqualTo(batch().message(1));
+    }
+
+    @Test
+    void settingsOfAGroupAreReadBackAndChangeWhatTheySay() {
+        ConfigureGroup command = new ConfigureGroup(1, "g", groupSettings());
+        GroupSettings back = new GroupSettings(
+                Optional.of(0),
+                Optional.of(List.of()),
+                Optional.empty(),
+                Optional.of(new GroupSettings.Pause(0, "")),
+                Optional.of(Duration.ZERO));
+
+        assertThat(ConfigureGroup.decode(command.encode())).isEqualTo(command);
+        assertThat(GroupSettings.NONE.changedBy(groupSettings())).isEqualTo(groupSettings());
+        assertThat(groupSettings().changedBy(GroupSettings.NONE)).isEqualTo(groupSettings());
+        assertThat(groupSettings().changedBy(back))
+                .isEqualTo(new GroupSettings(
+                        Optional.empty(), Optional.empty(), Optional.of(GroupSettings.Start.LATEST), Optional.empty()));
+    }
+
+    @Test
+    void truncatedCommandsAreRefused() {
+        CreateTopic plain = new CreateTopic(1, "ab", 8, Duration.ofHours(1));
+        CreateTopic strict = new CreateTopic(1, "ab", 8, Duration.ofHours(1), WhenFull.REFUSE);
+        TopicSettings settings = new TopicSettings(Optional.of(WhenFull.REFUSE), Optional.of(Duration.ofHours(1)));
+        List<Function<ByteBuffer, Command>> decoders = List.of(
+                PublishBatch::of,
+                CreateTopic::decode,
+                CreateTopic::decode,
+                ConfigureTopic::decode,
+                RaiseLevel::decode,
+                DeleteTopic::decode,
+                Release::decode,
+                ConfigureGroup::decode,
+                TrimLog::decode,
+                NoteChange::decode,
+                NoteChange::decode);
+        List<Command> commands = List.of(
+                batch(),
+                plain,
+                strict,
+                new ConfigureTopic(1, "ab", settings),
+                new RaiseLevel(1, 2),
+                new DeleteTopic(1, "ab"),
+                release(),
+                new ConfigureGroup(1, "g", groupSettings()),
+                new TrimLog(1, 9),
+                new NoteChange(1, NoteChange.NEW, ByteBuffer.wrap(new byte[3])),
+                new NoteChange(1, NoteChange.NEW, "room", 5, ByteBuffer.wrap(new byte[3])));
+        for (int i = 0; i < commands.size(); i++) {
+            ByteBuffer whole = commands.get(i).encode();
+            Function<ByteBuffer, Command> decode = decoders.get(i);
+            for (int length = 0; length < whole.remaining(); length++) {
+                ByteBuffer cut = whole.duplicate().limit(length);
+                assertThatThrownBy(() -> decode.apply(cut)).isInstanceOf(IllegalArgumentException.class);
+            }
+        }
+    }
+
+    @Test
+    void aBatchWhoseTableLiesIsRefused() {
+        ByteBuffer bytes = ByteBuffer.allocate(batch().encode().remaining());
+        bytes.put(batch().encode()).flip();
+        for (int length : new int[] {-1, 2, 4, Integer.MAX_VALUE}) {
+            bytes.putInt(36, length);
+            assertThatThrownBy(() -> PublishBatch.of(bytes)).isInstanceOf(IllegalArgumentException.class);
+        }
+    }
+
+    @Test
+    void kindsKeepTheirCodes() {
+        assertThat(Command.Kind.values())
+                .extracting(kind -> (int) kind.code())
+                .containsExactly(
+                        1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 24, 25, 26, 27);
+    }
+}

@@ -1,0 +1,60 @@
+package io.argosy.broker.state.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.BitSet;
+import java.util.OptionalLong;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class OffsetSetTest {
+
+    @Test
+    void longRunsAndLongGapsCostNextToNothing() {
+        OffsetSet set = new OffsetSet();
+
+        for (long offset = 1; offset < 3_000_000; offset++) {
+            set.add(offset, offset + 1);
+        }
+        set.add(1L << 40, (1L << 40) + 1);
+
+        assertThat(set.size()).isEqualTo(3_000_000);
+        assertThat(set.bytes()).isLessThan(60_000);
+        set.removeBelow(1L << 41);
+        assertThat(set.bytes()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
+    void agreesWithAnOrdinarySet(int seed) {
+        Random random = new Random(seed);
+        OffsetSet set = new OffsetSet();
+        BitSet expected = new BitSet();
+        int range = 5 * OffsetSet.CHUNK_OFFSETS;
+        for (int step = 0; step < 1000; step++) {
+            int first = random.nextInt(range);
+            int end = first + random.nextInt(random.nextInt(8) == 0 ? range : 100);
+            if (random.nextInt(40) == 0) {
+                set.removeBelow(first);
+                expected.clear(0, first);
+            } else {
+                set.add(first, end);
+                expected.set(first, end);
+            }
+            int from = random.nextInt(range);
+            int to = from + random.nextInt(range);
+            int next = expected.nextSetBit(from);
+            assertThat(set.next(from)).isEqualTo(next < 0 ? OptionalLong.empty() : OptionalLong.of(next));
+            assertThat(set.contains(from)).isEqualTo(expected.get(from));
+            assertThat(set.count(from, to)).isEqualTo(expected.get(from, to).cardinality());
+            assertThat(set.size()).isEqualTo(expected.cardinality());
+            assertThat(set.nextMissing(from)).isEqualTo(expected.nextClearBit(from));
+        }
+        OffsetSet copy = new OffsetSet();
+        set.chunkNumbers().forEach(number -> set.chunk(number).ifPresent(words -> copy.restoreChunk(number, words)));
+        assertThat(copy.size()).isEqualTo(set.size());
+        assertThat(copy.count(0, Long.MAX_VALUE)).isEqualTo(set.size());
+    }
+}

@@ -1,0 +1,56 @@
+package io.argosy.broker.state.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.state.group.GroupViews.QueueView;
+import java.util.List;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+final class TopicProgressTest {
+
+    private static final int ORDERS = 1;
+    private static final int BILLS = 2;
+
+    private static QueueView queue(int topicId, int queueId, long base, long lag, long end) {
+        return new QueueView(topicId, queueId, base, end - base - lag, 1, lag, OptionalLong.empty(), 2, end);
+    }
+
+    /** Each message was stored a second after the one before it, and in the second queue a minute earlier. */
+    private static OptionalLong storedMillis(int topicId, int queueId, long offset) {
+        return OptionalLong.of(1_000_000 + 1000 * offset - 60_000L * queueId);
+    }
+
+    @Test
+    void theQueuesOfATopicAddUpAndTheOldestUnreadMessageCounts() {
+        List<TopicProgress> progress = TopicProgress.of(
+                List.of(queue(BILLS, 0, 5, 5, 10), queue(ORDERS, 0, 40, 50, 100), queue(ORDERS, 1, 70, 20, 100)),
+                TopicProgressTest::storedMillis);
+
+        assertThat(progress)
+                .containsExactly(
+                        new TopicProgress(ORDERS, 70, storedMillis(ORDERS, 1, 70), 2, 130, 4),
+                        new TopicProgress(BILLS, 5, storedMillis(BILLS, 0, 5), 1, 5, 2));
+    }
+
+    @Test
+    void aQueueWithoutUnreadMessagesHasNoOldestOne() {
+        List<TopicProgress> progress = TopicProgress.of(List.of(queue(ORDERS, 0, 100, 0, 100)), (topic, queue, at) -> {
+            throw new AssertionError("not asked");
+        });
+
+        assertThat(progress).containsExactly(new TopicProgress(ORDERS, 0, OptionalLong.empty(), 1, 100, 2));
+    }
+
+    /** So that two looks tell how many messages arrived between them. */
+    @Test
+    void whatIsDoneAndTheLagAreAllThatWasWritten() {
+        // The first 30 were deleted, 10 of them unread.
+        QueueView passing = new QueueView(ORDERS, 0, 20, 5, 0, 65, OptionalLong.empty(), 10, 100);
+
+        TopicProgress progress = TopicProgress.of(List.of(passing), TopicProgressTest::storedMillis)
+                .get(0);
+
+        assertThat(progress.done() + progress.lag()).isEqualTo(100);
+    }
+}

@@ -1,0 +1,197 @@
+package io.argosy.broker.state.topic;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.state.command.ConfigureBrokerGroup;
+import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.Stage;
+import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.command.WhenFull;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.topic.Topics.Change;
+import io.argosy.raft.Entry;
+import io.argosy.raft.EntryType;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class TopicTableTest {
+
+    private static final Duration HOUR = Duration.ofHours(1);
+
+    private final InMemoryStateStore store = new InMemoryStateStore();
+    private long applied;
+    private final LeaderUnderTest leader = new LeaderUnderTest(store);
+
+    private TopicOutcome create(String name, int queueCount) {
+        return leader.commit(new CreateTopic(1, name, queueCount, HOUR), TopicOutcome.class);
+    }
+
+    private TopicOutcome delete(String name) {
+        return leader.commit(new DeleteTopic(1, name), TopicOutcome.class);
+    }
+
+    @Test
+    void theSecondCreationOfANameChangesNothing() {
+        TopicView first = new TopicView("a", 1, 8, HOUR);
+
+        assertThat(create("a", 8)).isEqualTo(new TopicOutcome.Created(first));
+        assertThat(create("a", 4)).isEqualTo(new TopicOutcome.Exists(first));
+        assertThat(leader.topics.version()).isEqualTo(1);
+        assertThat(leader.topics.topic("a")).contains(first);
+        assertThat(leader.topics.topic(1)).contains(first);
+    }
+
+    private Stage change(Stage stage, long emptyAtIndex) {
+        return leader.commit(new ConfigureBrokerGroup(1, stage, emptyAtIndex), Stage.class);
+    }
+
+    @Test
+    void aChangeOfTheStageRaisesTheVersionAndSurvivesARestart() {
+        List<Long> told = new ArrayList<>();
+        leader.topics.stages().onChange(() -> told.add(leader.topics.version()));
+
+        assertThat(change(Stage.LEAVING, 0)).isEqualTo(Stage.LEAVING);
+        change(Stage.LEAVING, 0);
+        store.flush();
+
+        assertThat(told).containsExactly(1L);
+        LeaderUnderTest restarted = new LeaderUnderTest(store.crash(), leader.raft.entries());
+        assertThat(restarted.topics.stage()).isEqualTo(Stage.LEAVING);
+        assertThat(restarted.topics.version()).isEqualTo(1);
+    }
+
+    @Test
+    void aGroupGoesOnlyIfItIsLeavingAndNothingCameSinceItWasFoundEmpty() {
+        long index = leader.commit(new CreateTopic(1, "a", 1, HOUR));
+        assertThat(change(Stage.GONE, index)).isEqualTo(Stage.SERVING);
+
+        index = leader.commit(new ConfigureBrokerGroup(1, Stage.LEAVING, 0));
+        create("b", 1);
+        assertThat(change(Stage.GONE, index)).isEqualTo(Stage.LEAVING);
+        assertThat(leader.topics.all()).hasSize(2);
+
+        assertThat(change(Stage.GONE, index + 2)).isEqualTo(Stage.GONE);
+        assertThat(change(Stage.SERVING, 0)).isEqualTo(Stage.GONE);
+        create("c", 1);
+        assertThat(leader.topics.all()).isEmpty();
+    }
+
+    @Test
+    void idsAreNotUsedAgain() {
+        create("a", 1);
+        assertThat(delete("a")).isInstanceOf(TopicOutcome.Deleted.class);
+        create("a", 1);
+
+        assertThat(leader.topics.topic(1)).isEmpty();
+        assertThat(leader.topics.topic("a").orElseThrow().topicId()).isEqualTo(2);
+        assertThat(delete("b")).isEqualTo(new TopicOutcome.Missing("b"));
+    }
+
+    @Test
+    void everyChangeIsToldWithItsVersion() {
+        List<Change> changes = new ArrayList<>();
+        leader.topics.onChange(changes::add);
+
+        create("a", 1);
+        create("b", 1);
+        delete("a");
+
+        assertThat(changes).extracting(Change::version).containsExactly(1L, 2L, 3L);
+        assertThat(changes.get(2)).isEqualTo(new Change.Deleted("a", 3));
+    }
+
+    @Test
+    void theTableSurvivesARestart() {
+        for (int i = 0; i < 50; i++) {
+            create("topic" + i, 1 + i);
+        }
+        delete("topic7");
+        store.flush();
+
+        LeaderUnderTest restarted = new LeaderUnderTest(store.crash(), leader.raft.entries());
+
+        assertThat(restarted.topics.all()).isEqualTo(leader.topics.all()).hasSize(49);
+        assertThat(restarted.topics.version()).isEqualTo(51);
+        restarted.commit(new CreateTopic(1, "next", 1, HOUR));
+        assertThat(restarted.topics.topic("next").orElseThrow().topicId()).isEqualTo(51);
+    }
+
+    @Test
+    void settingsChangeAndSurviveARestart() {
+        leader.commit(new CreateTopic(1, "strict", 2, HOUR, WhenFull.REFUSE));
+        create("usual", 1);
+        TopicSettings longer = new TopicSettings(Optional.empty(), Optional.of(HOUR.multipliedBy(9)));
+
+        TopicOutcome altered = leader.commit(new ConfigureTopic(1, "strict", longer), TopicOutcome.class);
+
+        TopicView strict = new TopicView("strict", 1, 2, HOUR.multipliedBy(9), WhenFull.REFUSE);
+        assertThat(altered).isEqualTo(new TopicOutcome.Altered(strict));
+        assertThat(new TopicTable(store).all()).containsExactly(strict, new TopicView("usual", 2, 1, HOUR));
+        assertThat(leader.commit(new ConfigureTopic(1, "none", longer), TopicOutcome.class))
+                .isEqualTo(new TopicOutcome.Missing("none"));
+    }
+
+    /** In one run, whose rows are written together. */
+    @Test
+    void whatIsCreatedAlteredAndDeletedAtOnceLeavesTheLastWord() {
+        TopicSettings refuse = new TopicSettings(Optional.of(WhenFull.REFUSE), Optional.empty());
+        leader.machine.apply(Stream.of(
+                        new CreateTopic(1, "a", 1, HOUR),
+                        new ConfigureTopic(1, "a", refuse),
+                        new CreateTopic(1, "b", 1, HOUR),
+                        new ConfigureTopic(1, "b", refuse),
+                        new DeleteTopic(1, "b"))
+                .map(command -> Entry.of(++applied, 1, EntryType.COMMAND, command.encode()))
+                .toList());
+
+        assertThat(new TopicTable(store).all())
+                .containsExactly(new TopicView("a", 1, 1, HOUR, WhenFull.REFUSE))
+                .isEqualTo(leader.topics.all());
+    }
+
+    /** An upgraded group without settings stays as it is. */
+    @Test
+    void withoutSettingsTheBytesAreThoseOfTheFirstFormat() {
+        create("a", 1);
+        byte[] plain = store.get(Family.TOPICS, new byte[] {0, 0, 0, 1}).orElseThrow();
+        assertThat(plain).hasSize(14).startsWith(1);
+        assertThat(new CreateTopic(1, "a", 1, HOUR).encode().get(1)).isEqualTo((byte) 1);
+
+        leader.commit(new ConfigureTopic(1, "a", new TopicSettings(Optional.of(WhenFull.REFUSE), Optional.empty())));
+        assertThat(store.get(Family.TOPICS, new byte[] {0, 0, 0, 1}).orElseThrow())
+                .startsWith(2);
+        leader.commit(
+                new ConfigureTopic(1, "a", new TopicSettings(Optional.of(WhenFull.DELETE_OLDEST), Optional.empty())));
+        assertThat(store.get(Family.TOPICS, new byte[] {0, 0, 0, 1})).hasValue(plain);
+    }
+
+    @Test
+    void theGroupHasABoundOfQueues() {
+        int topics = (int) (TopicTable.GROUP_QUEUES_MAX / CreateTopic.QUEUE_COUNT_MAX);
+        for (int i = 0; i < topics; i++) {
+            assertThat(create("topic" + i, CreateTopic.QUEUE_COUNT_MAX)).isInstanceOf(TopicOutcome.Created.class);
+        }
+
+        assertThat(create("one too many", CreateTopic.QUEUE_COUNT_MAX)).isEqualTo(new TopicOutcome.TooManyQueues());
+        delete("topic0");
+        assertThat(create("fits now", CreateTopic.QUEUE_COUNT_MAX)).isInstanceOf(TopicOutcome.Created.class);
+    }
+
+    @Test
+    void outcomesAreForgottenWithTheNextRun() {
+        long index = leader.commit(new CreateTopic(1, "a", 1, HOUR));
+        create("b", 1);
+
+        assertThatThrownBy(() -> leader.machine.result(index, TopicOutcome.class))
+                .isInstanceOf(IllegalStateException.class);
+    }
+}

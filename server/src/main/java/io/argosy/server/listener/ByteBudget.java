@@ -1,0 +1,231 @@
+package io.argosy.server.listener;
+
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * A limit on the bytes that are in memory at one time, shared by all connections, or one caller's share of that limit.
+ *
+ * <p>Two rules keep callers from starving each other. Large reservations leave a quarter of the limit to small ones.
+ * A share can hold no more than remains free, so one caller gets at most half of the limit, two callers a third each,
+ * and there is always something left for the next one. Small reservations can exceed a share by a little, so that a
+ * caller's large sends do not keep out its own acknowledgements.
+ *
+ * <p>Thread-safe. No lock is taken while nothing waits.
+ */
+public final class ByteBudget {
+
+    /** The largest reservation that counts as small. */
+    public static final int SMALL_BYTES_MAX = 64 << 10;
+
+    private final Pool pool;
+    private final boolean isShare;
+    /** The bytes that were taken through this share. */
+    private final AtomicLong held = new AtomicLong();
+    /** The number of reservations that wait through this share; guarded by {@code pool.waiting}. */
+    private int waitingHere;
+
+    /** The state that all shares have in common. */
+    private static final class Pool {
+        final long max;
+        final int waitingMax;
+        final AtomicLong taken = new AtomicLong();
+        final Map<String, ByteBudget> ofUsers = new ConcurrentHashMap<>();
+        /** In order of arrival; guarded by itself. */
+        final Set<Waiting> waiting = new LinkedHashSet<>();
+
+        volatile boolean anythingWaits;
+
+        Pool(long max, int waitingMax) {
+            this.max = max;
+            this.waitingMax = waitingMax;
+        }
+    }
+
+    /** @param waitingMax how many reservations can wait for free space */
+    public ByteBudget(long max, int waitingMax) {
+        this(new Pool(max, waitingMax), false);
+    }
+
+    private ByteBudget(Pool pool, boolean isShare) {
+        this.pool = pool;
+        this.isShare = isShare;
+    }
+
+    /** Creates a share for one caller, such as a connection. Bytes must be given back to the share that took them. */
+    public ByteBudget newShare() {
+        return new ByteBudget(pool, true);
+    }
+
+    /**
+     * Returns the share of a user. Shares are kept, so the user must be authenticated.
+     *
+     * @param user empty for a caller without a user, which gets this object
+     */
+    public ByteBudget of(String user) {
+        if (user.isEmpty()) {
+            return this;
+        }
+        ByteBudget known = pool.ofUsers.get(user);
+        return known != null ? known : pool.ofUsers.computeIfAbsent(user, first -> newShare());
+    }
+
+    /**
+     * Takes all of the bytes or none. A reservation that is larger than the limit fits while nothing else is taken, and
+     * one that is larger than a share fits while the share is empty.
+     *
+     * @return whether the bytes are taken; the caller must then {@link #giveBack} them once
+     */
+    public boolean take(long bytes) {
+        long now;
+        do {
+            now = pool.taken.get();
+            long limit = bytes <= SMALL_BYTES_MAX ? pool.max : pool.max - pool.max / 4;
+            if ((now > 0 && now + bytes > limit) || exceedsShare(bytes, now)) {
+                return false;
+            }
+        } while (!pool.taken.compareAndSet(now, now + bytes));
+        addHeld(bytes);
+        return true;
+    }
+
+    private boolean exceedsShare(long bytes, long taken) {
+        long own = held.get();
+        long free = pool.max - taken - bytes;
+        long allowed = bytes > SMALL_BYTES_MAX ? free : Math.min(free + pool.max / 4, pool.max / 2 + pool.max / 16);
+        return isShare && own > 0 && own + bytes > allowed;
+    }
+
+    /**
+     * Takes bytes that flow control cannot hold back. They may exceed the ordinary limits by a quarter, which a
+     * well-behaved caller never needs.
+     *
+     * @return false if the caller must be cut off
+     */
+    boolean takeUnsolicited(long bytes) {
+        long tolerated = pool.max + pool.max / 4;
+        if (pool.taken.get() + bytes > tolerated || held.get() + bytes > tolerated / 2) {
+            return false;
+        }
+        takeAnyway(bytes);
+        return true;
+    }
+
+    /** Counts bytes that are in memory already. Other callers wait until these are given back. */
+    public void takeAnyway(long bytes) {
+        pool.taken.addAndGet(bytes);
+        addHeld(bytes);
+    }
+
+    public void giveBack(long bytes) {
+        takeAnyway(-bytes);
+        if (pool.anythingWaits) {
+            admit();
+        }
+    }
+
+    private void addHeld(long bytes) {
+        if (isShare) {
+            held.addAndGet(bytes);
+        }
+    }
+
+    /** Returns whether not even one more byte fits. */
+    public boolean isFull() {
+        long taken = pool.taken.get();
+        return taken >= pool.max || exceedsShare(1, taken);
+    }
+
+    /** Returns whether this share holds as much as it may. An empty share is never used up, even if the pool is full. */
+    public boolean isShareUsedUp() {
+        return exceedsShare(1, pool.taken.get());
+    }
+
+    /** Returns a fair part of the free space. The part shrinks with the free space, but not below a small size. */
+    public long share(long wanted, int parts) {
+        return Math.max(Math.min(wanted, SMALL_BYTES_MAX), Math.min(wanted, (pool.max - pool.taken.get()) / parts));
+    }
+
+    /** Returns the bytes that all callers have taken. */
+    public long taken() {
+        return pool.taken.get();
+    }
+
+    /** Returns the limit for all callers together. */
+    public long max() {
+        return pool.max;
+    }
+
+    /**
+     * Takes the bytes as soon as they fit. Reservations are admitted in order of arrival, skipping those that do not fit
+     * yet. The places in the queue are shared in the same way as the bytes.
+     *
+     * @param admitted runs once the bytes are taken, perhaps before this method returns, on the thread that freed the
+     *     space; must not block
+     * @return empty if too many reservations wait already
+     */
+    public Optional<Waiting> await(long bytes, Runnable admitted) {
+        Waiting last = new Waiting(bytes, admitted);
+        synchronized (pool.waiting) {
+            int free = pool.waitingMax - pool.waiting.size();
+            if (free <= 0 || (isShare && waitingHere >= free)) {
+                return Optional.empty();
+            }
+            pool.waiting.add(last);
+            waitingHere++;
+            pool.anythingWaits = true;
+        }
+        admit(); // Space may have become free since the caller looked.
+        return Optional.of(last);
+    }
+
+    private void admit() {
+        List<Waiting> fitting = new ArrayList<>();
+        synchronized (pool.waiting) {
+            for (Iterator<Waiting> all = pool.waiting.iterator(); all.hasNext(); ) {
+                Waiting next = all.next();
+                if (next.tryTake()) {
+                    all.remove();
+                    fitting.add(next);
+                }
+            }
+            pool.anythingWaits = !pool.waiting.isEmpty();
+        }
+        fitting.forEach(next -> next.admitted.run());
+    }
+
+    /** A reservation that waits for free space. */
+    public final class Waiting {
+
+        private final long bytes;
+        private final Runnable admitted;
+
+        private Waiting(long bytes, Runnable admitted) {
+            this.bytes = bytes;
+            this.admitted = admitted;
+        }
+
+        private boolean tryTake() {
+            boolean fits = take(bytes);
+            waitingHere -= fits ? 1 : 0;
+            return fits;
+        }
+
+        /** @return false if it is too late: the bytes are taken, and the action runs or has run */
+        public boolean giveUp() {
+            synchronized (pool.waiting) {
+                boolean waited = pool.waiting.remove(this);
+                waitingHere -= waited ? 1 : 0;
+                pool.anythingWaits = !pool.waiting.isEmpty();
+                return waited;
+            }
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package io.argosy.server.listener;
+
+import io.argosy.wire.grpc.GaugeRegistry;
+import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
+
+/**
+ * What all clients together may take up of one process: memory for their requests, memory for answers that they have
+ * not read, and connections. Whatever comes from a client or goes to one is counted here, on each port and stream.
+ */
+public final class ClientLimits {
+
+    /**
+     * Each budget gets this part of the heap, or of the memory outside of it if that is less. A request is
+     * in memory twice until it is stored, an answer while it is written, and other replicas pass on as much again.
+     */
+    private static final int MEMORY_PARTS = 8;
+
+    /** Room for two of the largest requests. */
+    private static final long BYTES_MIN = 2L * ClientPort.REQUEST_BYTES_MAX;
+
+    /** Each holds what a client may send unasked: 16 MiB together. */
+    private static final int REQUESTS_WAITING_MAX = 256;
+
+    private final ByteBudget requests;
+    private final ByteBudget answers;
+    private final ByteBudget unauthenticatedRequests;
+    private final ByteBudget sessions;
+    private final ByteBudget anonymousSessions;
+    private final ByteBudget endedStreams;
+    private final ByteBudget largeFrames;
+    private final CallsOnProbation callsOnProbation = new CallsOnProbation();
+    private final ConnectionLimit connections;
+    private final AddressLimit addresses;
+
+    private ClientLimits(
+            long requestBytesMax, long answerBytesMax, ConnectionLimit connections, AddressLimit addresses) {
+        this.requests = new ByteBudget(requestBytesMax, REQUESTS_WAITING_MAX);
+        this.unauthenticatedRequests = requests.newShare();
+        this.sessions = new ByteBudget(requestBytesMax, 0);
+        this.anonymousSessions = sessions.newShare();
+        this.endedStreams = new ByteBudget(answerBytesMax, 0);
+        this.largeFrames = new ByteBudget(requestBytesMax / 2, 0);
+        this.answers = new ByteBudget(answerBytesMax, Integer.MAX_VALUE);
+        this.connections = connections;
+        this.addresses = addresses;
+    }
+
+    /**
+     * As this process has memory and file descriptors.
+     *
+     * @param connectionBytes of heap that a connection needs with what is done for it
+     */
+    public static ClientLimits ofProcess(int connectionBytes) {
+        return ofProcess(connectionBytes, 0);
+    }
+
+    /** @param connectionsPerAddress that one address may have; 0 for any number */
+    public static ClientLimits ofProcess(int connectionBytes, int connectionsPerAddress) {
+        long heapBytes = Runtime.getRuntime().maxMemory();
+        long bytes = Math.min(heapBytes, PlatformDependent.estimateMaxDirectMemory()) / MEMORY_PARTS;
+        int connections = (int) Math.min(Integer.MAX_VALUE, heapBytes / connectionBytes);
+        return new ClientLimits(
+                Math.max(BYTES_MIN, bytes),
+                Math.max(BYTES_MIN, bytes),
+                new ConnectionLimit(connections, Descriptors.ofProcess(), System::nanoTime),
+                new AddressLimit(connectionsPerAddress, System::nanoTime));
+    }
+
+    /** With the given limits: for embedding and tests. */
+    public static ClientLimits of(long requestBytesMax, long answerBytesMax, int connectionsMax) {
+        return new ClientLimits(
+                requestBytesMax,
+                answerBytesMax,
+                new ConnectionLimit(connectionsMax, Descriptors.ofProcess(), System::nanoTime),
+                new AddressLimit(0, System::nanoTime));
+    }
+
+    /** From the first bytes of a request until it is answered. */
+    public ByteBudget requests() {
+        return requests;
+    }
+
+    /** From before an answer is loaded until its client has read it. */
+    public ByteBudget answers() {
+        return answers;
+    }
+
+    /** Returns the one share of {@link #requests} for all callers that need a key and have not shown a valid one. */
+    public ByteBudget unauthenticatedRequests() {
+        return unauthenticatedRequests;
+    }
+
+    /** Returns the memory for long-lived state of clients: subscriptions, open streams and pending fetches. */
+    public ByteBudget sessions() {
+        return sessions;
+    }
+
+    /** Returns the one share of {@link #sessions} for the pending fetches of all callers without a user. */
+    public ByteBudget anonymousSessions() {
+        return anonymousSessions;
+    }
+
+    /** Returns the memory for the streams of {@link UnreadResponses}. */
+    ByteBudget endedStreams() {
+        return endedStreams;
+    }
+
+    /** Returns the memory for the incomplete frames of connections that may send large ones. */
+    ByteBudget largeFrames() {
+        return largeFrames;
+    }
+
+    CallsOnProbation callsOnProbation() {
+        return callsOnProbation;
+    }
+
+    ConnectionLimit connections() {
+        return connections;
+    }
+
+    AddressLimit addresses() {
+        return addresses;
+    }
+
+    /**
+     * Gives descriptors back that the process needs for its own files; to be called every second or so, by any thread.
+     */
+    public void look() {
+        connections.look();
+    }
+
+    public void describeTo(GaugeRegistry gauges) {
+        gauges.add("argosy.client.connections", "Connections of clients", connections::open);
+        gauges.add("argosy.client.connections.max", "How many there may be now", connections::max);
+        gauges.add("argosy.client.request.bytes", "Memory of requests that are not answered", requests::taken);
+        gauges.add("argosy.client.request.bytes.max", "How much it may be", requests::max);
+        gauges.add("argosy.client.answer.bytes", "Memory of answers that clients have not read", answers::taken);
+        gauges.add("argosy.client.answer.bytes.max", "How much it may be", answers::max);
+    }
+}

@@ -1,0 +1,69 @@
+package io.argosy.server.listener;
+
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.grpc.ServerTransportFilter;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/** Tells each {@link ClientConnection} when it begins and when it ends. */
+final class ConnectionFilter extends ServerTransportFilter {
+
+    /** Of {@code argosy tls init}: what it signs is valid from a day before, for clocks that are slow. */
+    private static final String OWN_AUTHORITY = "CN=Argosy";
+
+    private static final Duration OWN_BACKDATED = Duration.ofDays(1);
+
+    private final ServerTls tls;
+
+    ConnectionFilter(ServerTls tls) {
+        this.tls = tls;
+    }
+
+    @Override
+    public Attributes transportReady(Attributes attributes) {
+        ClientConnection connection = attributes.get(ClientConnection.KEY);
+        if (connection != null) {
+            SSLSession session = attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+            if (session != null) {
+                boolean isServer = tls.isServer(session);
+                connection.identify(
+                        tls.user(session).orElse(""),
+                        issuedMillis(session),
+                        isServer,
+                        isServer || !tls.asksForCertificates());
+            }
+            connection.ready(
+                    attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), attributes.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR));
+        }
+        return attributes;
+    }
+
+    static long issuedMillis(SSLSession session) {
+        try {
+            return issued((X509Certificate) session.getPeerCertificates()[0]).toEpochMilli();
+        } catch (SSLPeerUnverifiedException e) {
+            return 0; // Java's way to say that the client has shown none.
+        }
+    }
+
+    /** When the certificate was made, as far as it tells. */
+    static Instant issued(X509Certificate certificate) {
+        Instant validFrom = certificate.getNotBefore().toInstant();
+        return certificate.getIssuerX500Principal().getName().equals(OWN_AUTHORITY)
+                ? validFrom.plus(OWN_BACKDATED)
+                : validFrom;
+    }
+
+    @Override
+    public void transportTerminated(@Nullable Attributes attributes) {
+        ClientConnection connection = attributes == null ? null : attributes.get(ClientConnection.KEY);
+        if (connection != null) {
+            connection.close();
+        }
+    }
+}

@@ -1,0 +1,219 @@
+package io.argosy.server.listener;
+
+import io.argosy.proto.v1.EncryptionInfo;
+import io.argosy.wire.grpc.GaugeRegistry;
+import io.argosy.wire.tls.Encryption;
+import io.argosy.wire.tls.PeerTls;
+import io.argosy.wire.tls.PemFiles;
+import io.argosy.wire.tls.PemText;
+import io.argosy.wire.tls.SelfSignedCertificate;
+import io.argosy.wire.tls.TlsUse;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What a listener shows to clients that speak TLS, and what it asks of them. */
+public final class ServerTls {
+
+    private static final Logger log = LoggerFactory.getLogger(ServerTls.class);
+
+    private static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
+
+    private final Encryption encryption;
+    private final PeerTls peers;
+    private final Optional<SelfSignedCertificate> own;
+    private volatile Shown shown;
+    private List<String> read;
+
+    /** Why the files could not be used when they were last looked at; empty if there was nothing wrong. */
+    private String problem = "";
+
+    /** At the latest, so that there is time to mend what keeps a certificate from being replaced. */
+    private static final Duration RENEWED_BEFORE = Duration.ofDays(14);
+
+    /** Of a certificate's life: tools that replace short ones do so earlier. */
+    private static final int LAST_PART = 5;
+
+    /**
+     * Both of the certificate that is first.
+     *
+     * @param renew when it should have been replaced
+     */
+    private record Shown(SslContext context, Instant end, Instant renew) {}
+
+    private ServerTls(Encryption encryption, PeerTls peers, Optional<SelfSignedCertificate> own) throws IOException {
+        this.encryption = encryption;
+        this.peers = peers;
+        this.own = own;
+        this.read = read();
+        this.shown = shown(read);
+    }
+
+    /**
+     * With the user's certificate, else with one that is made now. Java, Go, C++ and C# clients speak TLS unless told
+     * otherwise, and check no certificate; Python and Node.js do.
+     *
+     * @param peers what other servers know this one by
+     * @param name in a certificate that is made
+     * @throws IOException if a file cannot be read or used, with the reason
+     */
+    public static ServerTls of(Encryption encryption, PeerTls peers, String name, Instant now, SecureRandom random)
+            throws IOException {
+        if (encryption.files().isPresent()) {
+            return new ServerTls(encryption, peers, Optional.empty());
+        }
+        try {
+            return new ServerTls(encryption, peers, Optional.of(SelfSignedCertificate.create(name, now, random)));
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this JVM cannot make a certificate", e);
+        }
+    }
+
+    /**
+     * Of a server that is alone.
+     *
+     * @throws IOException if this JVM has no TLS with ALPN
+     */
+    public static ServerTls of(SelfSignedCertificate certificate) throws IOException {
+        SecureRandom random = new SecureRandom();
+        PeerTls alone = PeerTls.of(random.generateSeed(32), random);
+        return new ServerTls(Encryption.DEFAULT, alone, Optional.of(certificate));
+    }
+
+    /**
+     * Takes files that have changed. If they cannot be used, those before still count. To be called every second or so.
+     */
+    public synchronized void look() {
+        try {
+            List<String> now = read();
+            if (!now.equals(read)) {
+                read = now;
+                shown = shown(now);
+                log.info("loaded the changed certificates for clients, the first one expires at={}", shown.end);
+            }
+            problem = "";
+        } catch (IOException e) {
+            if (!problem.equals(e.toString())) {
+                problem = e.toString();
+                log.warn("the changed certificates for clients cannot be used, the previous ones stay in effect", e);
+            }
+        }
+    }
+
+    /** Certificate, key and authority, as many of them as there are. */
+    private List<String> read() throws IOException {
+        List<String> texts = new ArrayList<>();
+        if (encryption.files().isPresent()) {
+            texts.add(PemFiles.text(encryption.files().get().certificateChain()));
+            texts.add(PemFiles.text(encryption.files().get().key()));
+        }
+        if (encryption.authority().isPresent()) {
+            texts.add(PemFiles.text(encryption.authority().get()));
+        }
+        return texts;
+    }
+
+    private Shown shown(List<String> texts) throws SSLException {
+        try {
+            PemFiles.Content content = encryption.files().isPresent()
+                    ? encryption.files().get().content(texts.get(0), texts.get(1))
+                    : own.map(made -> new PemFiles.Content(List.of(made.certificate()), made.key()))
+                            .orElseThrow();
+            SslContextBuilder ssl = peers.clientPort(content);
+            GrpcSslContexts.configure(ssl).protocols(PROTOCOLS);
+            if (encryption.authority().isPresent()) {
+                peers.knowUsers(ssl, PemText.certificates(encryption.authority().get(), texts.get(texts.size() - 1)));
+            }
+            return new Shown(ssl.build(), first(content, ServerTls::end), first(content, ServerTls::renew));
+        } catch (GeneralSecurityException e) {
+            throw new SSLException(e.getMessage(), e);
+        }
+    }
+
+    private static Instant first(PemFiles.Content content, Function<X509Certificate, Instant> time) {
+        return content.chain().stream().map(time).min(Instant::compareTo).orElseThrow();
+    }
+
+    private static Instant end(X509Certificate certificate) {
+        return certificate.getNotAfter().toInstant();
+    }
+
+    private static Instant renew(X509Certificate certificate) {
+        Instant end = end(certificate);
+        Duration lastPart =
+                Duration.between(certificate.getNotBefore().toInstant(), end).dividedBy(LAST_PART);
+        return end.minus(lastPart.compareTo(RENEWED_BEFORE) < 0 ? lastPart : RENEWED_BEFORE);
+    }
+
+    /** For a connection that begins now. */
+    SslContext context() {
+        return shown.context;
+    }
+
+    /** Whether clients without TLS are refused. */
+    boolean isRequired() {
+        return encryption.clients() == TlsUse.REQUIRED;
+    }
+
+    /** For operators. */
+    public EncryptionInfo describe(Instant now) {
+        return EncryptionInfo.newBuilder()
+                .setPeersRequired(encryption.peers() == TlsUse.REQUIRED)
+                .setClientsRequired(isRequired())
+                .setCertificateSeconds(seconds(now, shown.end))
+                .setRenewSeconds(seconds(now, shown.renew))
+                .addAllClusterSecrets(peers.secretNames())
+                .build();
+    }
+
+    public void describeTo(GaugeRegistry gauges, InstantSource clock) {
+        gauges.add(
+                "argosy.client.certificate.seconds",
+                "Until the certificate for clients ends",
+                () -> seconds(clock.instant(), shown.end));
+        gauges.add(
+                "argosy.client.certificate.renew.seconds",
+                "Until that certificate should have been replaced",
+                () -> seconds(clock.instant(), shown.renew));
+    }
+
+    private static long seconds(Instant now, Instant then) {
+        return Duration.between(now, then).toSeconds();
+    }
+
+    /** The user that the client's certificate stands for; empty if it has shown none. */
+    Optional<String> user(SSLSession session) {
+        return encryption.authority().isPresent() ? peers.user(session) : Optional.empty();
+    }
+
+    /** Otherwise servers of the cluster show none either. */
+    boolean asksForCertificates() {
+        return encryption.authority().isPresent();
+    }
+
+    /** Whether another server of the cluster has connected, to pass on calls of its clients. */
+    boolean isServer(SSLSession session) {
+        return encryption.authority().isPresent() && peers.isServer(session);
+    }
+
+    /** Makes a channel to another server's port for clients speak TLS. */
+    public void passOn(NettyChannelBuilder channel) {
+        peers.onClientPort(channel);
+    }
+}

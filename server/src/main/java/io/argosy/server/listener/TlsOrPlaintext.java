@@ -1,0 +1,225 @@
+package io.argosy.server.listener;
+
+import io.argosy.wire.grpc.LargeFrames;
+import io.argosy.wire.tls.FirstByte;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiationEvent;
+import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiator;
+import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiators;
+import io.grpc.netty.shaded.io.grpc.netty.ProtocolNegotiationEvent;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelPipeline;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Connection;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslClientHelloHandler;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
+import io.grpc.netty.shaded.io.netty.util.AsciiString;
+import io.grpc.netty.shaded.io.netty.util.concurrent.Future;
+import java.net.SocketAddress;
+import java.util.Objects;
+import java.util.Optional;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/** Clients with TLS and without on one port. A connection beyond the limit is told so and goes no further. */
+final class TlsOrPlaintext implements InternalProtocolNegotiator.ProtocolNegotiator {
+
+    private static final String TLS_ONLY =
+            "this port accepts only TLS: switch TLS on in the client. client.tls is 'required' on the server";
+
+    private final ServerTls shown;
+    private final ClientLimits limits;
+    private final Optional<SecondProtocol> second;
+    private final InternalProtocolNegotiator.ProtocolNegotiator plaintext =
+            InternalProtocolNegotiators.serverPlaintext();
+
+    /** @param second for clients that speak no gRPC */
+    TlsOrPlaintext(ServerTls shown, ClientLimits limits, Optional<SecondProtocol> second) {
+        this.shown = shown;
+        this.limits = limits;
+        this.second = second;
+    }
+
+    @Override
+    public AsciiString scheme() {
+        return plaintext.scheme();
+    }
+
+    @Override
+    public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpcHandler) {
+        return new Gate(grpcHandler);
+    }
+
+    @Override
+    public void close() {
+        plaintext.close();
+    }
+
+    private static final class Guest implements OpenConnections.Connection {
+
+        private final Channel channel;
+        private final Http2Connection calls;
+        private volatile SecondProtocol.@Nullable Handler otherCalls;
+
+        Guest(Channel channel, Http2Connection calls) {
+            this.channel = channel;
+            this.calls = calls;
+        }
+
+        @Override
+        public int newestCall() {
+            SecondProtocol.Handler others = otherCalls;
+            return others == null ? calls.remote().lastStreamCreated() : others.newestCall();
+        }
+
+        @Override
+        public boolean hasCalls() {
+            SecondProtocol.Handler others = otherCalls;
+            return others == null ? calls.numActiveStreams() > 0 : others.hasCalls();
+        }
+
+        @Override
+        public void end() {
+            var unused = channel.close();
+        }
+    }
+
+    private final class Gate extends FirstByte {
+
+        private final GrpcHttp2ConnectionHandler grpcHandler;
+
+        /** Empty if the connection is welcome. */
+        private Optional<String> refusal = Optional.empty();
+
+        private @Nullable Guest guest;
+        private @Nullable LargeFrames largeFrames;
+
+        Gate(GrpcHttp2ConnectionHandler grpcHandler) {
+            this.grpcHandler = grpcHandler;
+        }
+
+        @Override
+        public void handlerAdded(ChannelHandlerContext channel) {
+            ConnectionLimit connections = limits.connections();
+            Guest come = new Guest(channel.channel(), grpcHandler.connection());
+            guest = come;
+            largeFrames = LargeFrames.prepare(channel.channel(), grpcHandler);
+            refusal = refusal(channel.channel(), come);
+            connections.checked();
+            if (refusal.isEmpty()) {
+                var unused = channel.channel().closeFuture().addListener(over -> connections.closed(come));
+            } else if (connections.mayBeTold(channel.channel().remoteAddress())) {
+                var unused = channel.channel().closeFuture().addListener(over -> connections.told());
+                endLater(channel);
+            } else {
+                come.end();
+            }
+        }
+
+        private Optional<String> refusal(Channel channel, Guest guest) {
+            AddressLimit addresses = limits.addresses();
+            SocketAddress from = channel.remoteAddress();
+            if (!addresses.opened(from)) {
+                return Optional.of(addresses.reason());
+            }
+            var unused = channel.closeFuture().addListener(over -> addresses.closed(from));
+            return limits.connections().opened(guest)
+                    ? Optional.empty()
+                    : Optional.of(limits.connections().reason());
+        }
+
+        @Override
+        protected void decided(ChannelHandlerContext channel, boolean encrypted) {
+            if (refusal.isPresent()) {
+                turnAway(channel, encrypted, shown.context(), refusal.get());
+            } else if (!encrypted && shown.isRequired()) {
+                turnAway(channel, false, shown.context(), TLS_ONLY);
+            } else {
+                InternalProtocolNegotiator.ProtocolNegotiator way =
+                        encrypted ? InternalProtocolNegotiators.serverTls(shown.context()) : plaintext;
+                if (encrypted && second.isPresent()) {
+                    channel.pipeline().addAfter(channel.name(), null, new HelloLook(way));
+                } else {
+                    letIn(channel, way.newHandler(grpcHandler));
+                }
+            }
+        }
+
+        @Override
+        protected boolean tookFrames(ChannelHandlerContext channel) {
+            if (second.isEmpty()) {
+                return false;
+            }
+            takeFrames(channel, refusal.or(() -> shown.isRequired() ? Optional.of(TLS_ONLY) : Optional.empty()));
+            return true;
+        }
+
+        /** gRPC's handler would wait for HTTP/2. */
+        private ClientConnection takeFrames(ChannelHandlerContext channel, Optional<String> reason) {
+            ChannelPipeline pipeline = channel.pipeline();
+            while (pipeline.last() != channel.handler()) {
+                pipeline.removeLast();
+            }
+            ClientConnection connection = new ClientConnection(limits, null);
+            connection.ready(
+                    channel.channel().remoteAddress(), channel.channel().localAddress());
+            SecondProtocol.Handler handler = second.orElseThrow().handler(connection, reason);
+            if (guest != null) {
+                guest.otherCalls = handler;
+            }
+            pipeline.addLast(handler);
+            var unused = channel.channel().closeFuture().addListener(over -> connection.close());
+            return connection;
+        }
+
+        /** Clients that speak gRPC over TLS name their protocol; those of frames name none. */
+        private final class HelloLook extends SslClientHelloHandler<Boolean> {
+
+            private final InternalProtocolNegotiator.ProtocolNegotiator grpcWay;
+
+            HelloLook(InternalProtocolNegotiator.ProtocolNegotiator grpcWay) {
+                this.grpcWay = grpcWay;
+            }
+
+            @Override
+            protected Future<Boolean> lookup(ChannelHandlerContext channel, @Nullable ByteBuf hello) {
+                return channel.executor().newSucceededFuture(hello == null || ClientHello.namesProtocols(hello));
+            }
+
+            @Override
+            protected void onLookupComplete(ChannelHandlerContext channel, Future<Boolean> namesProtocols) {
+                if (Boolean.TRUE.equals(namesProtocols.getNow())) {
+                    letIn(channel, grpcWay.newHandler(grpcHandler));
+                } else {
+                    ClientConnection connection = takeFrames(channel, Optional.empty());
+                    SslHandler tls = shown.context().newHandler(channel.alloc());
+                    channel.pipeline().addAfter(channel.name(), null, tls);
+                    var unused = tls.handshakeFuture().addListener(done -> {
+                        if (done.isSuccess()) {
+                            SSLSession session = tls.engine().getSession();
+                            connection.identify(
+                                    shown.user(session).orElse(""),
+                                    ConnectionFilter.issuedMillis(session),
+                                    false,
+                                    false);
+                        }
+                    });
+                }
+                channel.pipeline().remove(this);
+            }
+        }
+
+        @Override
+        protected ProtocolNegotiationEvent begun(ProtocolNegotiationEvent event) {
+            ClientConnection connection = new ClientConnection(
+                    limits, RequestGate.install(grpcHandler, limits), Objects.requireNonNull(largeFrames)::enable);
+            return InternalProtocolNegotiationEvent.withAttributes(
+                    event,
+                    InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()
+                            .set(ClientConnection.KEY, connection)
+                            .build());
+        }
+    }
+}

@@ -1,0 +1,658 @@
+package io.argosy.server.remoting;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v2.FilterExpression;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.listener.ClientPort;
+import io.argosy.server.listener.SecondProtocol;
+import io.argosy.wire.name.RemotingAttributeRules;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOutboundHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
+import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
+import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One connection of a classic client: frames in, frames out.
+ *
+ * <p>For maintainers. The port goes on taking the connection for one of gRPC that has not said a word: it writes an end
+ * of its own kind after two minutes, which is dropped here, and closes the connection when the port stops, which waits
+ * here for the answers.
+ */
+final class ClassicConnection extends ByteToMessageDecoder implements ChannelOutboundHandler, SecondProtocol.Handler {
+
+    private static final Logger log = LoggerFactory.getLogger(ClassicConnection.class);
+
+    /** Clients send a heartbeat every 30 s. */
+    private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(120);
+
+    /** For answers that are under way when the port closes. */
+    private static final long LEAVING_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    /** A client that does not read for so long is cut off. */
+    private static final long UNREAD_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** For a large request; clients wait for 3 s. */
+    private static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    /** For a client to answer a request of this server. */
+    private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    private static final int HEADER_BYTES_MAX = 64 << 10;
+
+    /** Of requests that wait for their answers: pulls of some 5,000 queues. */
+    private static final long HELD_BYTES_MAX = 4 << 20;
+
+    private static final String ONLY_BROKERS =
+            "a name server does not accept messages or large requests: send them to a broker";
+
+    private final ClassicClients clients;
+    private final ClientConnection connection;
+    private final Optional<String> refusal;
+    private final Sessions sessions;
+    private final Guests guests = new Guests();
+
+    private final Set<FrameCall> calls = ConcurrentHashMap.newKeySet();
+    /** Requests of this server that the client has not answered. */
+    private final Map<Integer, Consumer<Frame>> asked = new ConcurrentHashMap<>();
+
+    /** Answer requests that wait for something, because the port closes. */
+    private final Set<Runnable> whenLeaving = ConcurrentHashMap.newKeySet();
+
+    private final AtomicInteger opaques = new AtomicInteger();
+    private final AtomicInteger unanswered = new AtomicInteger();
+    private final AtomicLong heldBytes = new AtomicLong();
+    private final AtomicInteger frames = new AtomicInteger();
+    private volatile @Nullable ChannelHandlerContext context;
+    private volatile Optional<FrameWriter> writer = Optional.empty();
+
+    // On the connection's thread.
+    private long heardNanos;
+    private long grantedBytes;
+    /** The share of the request memory from which the frame that is arriving has its bytes. */
+    private Optional<ByteBudget> frameMemory = Optional.empty();
+    /** The user of the last frame with a valid key; empty before the first one. */
+    private volatile String verifiedUser = "";
+
+    private boolean awaitsMemory;
+    private int writabilityChanges;
+    private Optional<ByteBudget.Waiting> memory = Optional.empty();
+    private int refusedCode;
+    private String refusedWhy = "";
+    private long skippedBytes;
+    /** Present while a header that is too large is being skipped. */
+    private Optional<OversizedHeader> oversized = Optional.empty();
+
+    /** Read on other threads, too. */
+    private volatile Optional<ChannelPromise> leaving = Optional.empty();
+
+    ClassicConnection(ClassicClients clients, ClientConnection connection, Optional<String> refusal) {
+        this.clients = clients;
+        this.connection = connection;
+        this.refusal = refusal;
+        this.sessions = new Sessions(this);
+    }
+
+    private ChannelHandlerContext context() {
+        ChannelHandlerContext current = context;
+        if (current == null) {
+            throw new IllegalStateException("the connection has not begun");
+        }
+        return current;
+    }
+
+    ClientConnection client() {
+        return connection;
+    }
+
+    /** Returns the address at which the client has reached this server. */
+    HostAddress host() {
+        return context().channel().localAddress() instanceof InetSocketAddress local
+                ? HostAddress.of(local.getAddress(), local.getPort())
+                : HostAddress.NONE;
+    }
+
+    Guests guests() {
+        return guests;
+    }
+
+    Sessions sessions() {
+        return sessions;
+    }
+
+    /** What the client, or another one here, wants of the topic for its group; empty if none has said so. */
+    Optional<FilterExpression> filter(Request request, String group, String topic) {
+        return sessions.wanted(group, topic).or(() -> clients.filter(request.full(group), topic));
+    }
+
+    ClassicClients clients() {
+        return clients;
+    }
+
+    // ---- frames in ----
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext added) {
+        context = added;
+        writer = Optional.of(new FrameWriter(added));
+        // If this process dies, clients hear of a reset. After an orderly end, those up to 4.9.8 wait on for 30 s.
+        lingers(0);
+        heardNanos = System.nanoTime();
+        lookForSilence(SILENCE_NANOS);
+    }
+
+    private void lookForSilence(long nanos) {
+        later(nanos, () -> {
+            long left = heardNanos + SILENCE_NANOS - System.nanoTime();
+            if (left > 0) {
+                lookForSilence(left);
+            } else {
+                end();
+            }
+        });
+    }
+
+    private void lingers(int seconds) {
+        context().channel().config().setOption(ChannelOption.SO_LINGER, seconds);
+    }
+
+    void later(long nanos, Runnable action) {
+        var unused = context().executor().schedule(action, nanos, TimeUnit.NANOSECONDS);
+    }
+
+    @Override
+    protected void decode(ChannelHandlerContext channel, ByteBuf in, List<Object> out) {
+        if (oversized.isPresent()) {
+            skipHeader(oversized.get(), in);
+            return;
+        }
+        if (skippedBytes > 0) {
+            int now = (int) Math.min(skippedBytes, in.readableBytes());
+            in.skipBytes(now);
+            skippedBytes -= now;
+            return;
+        }
+        if (in.readableBytes() < Frame.PREFIX_BYTES || awaitsMemory) {
+            return;
+        }
+        int begin = in.readerIndex();
+        long frameBytes = Integer.BYTES + (long) in.getInt(begin);
+        int second = in.getInt(begin + Integer.BYTES);
+        int headBytes = Frame.PREFIX_BYTES + Frame.headerBytes(second);
+        if (headBytes > frameBytes) {
+            log.debug("closing a connection that sends invalid frames address={}", connection.address());
+            end();
+            in.skipBytes(in.readableBytes());
+            return;
+        }
+        if (headBytes > HEADER_BYTES_MAX) {
+            refuse(
+                    Result.ILLEGAL,
+                    "the request header has " + headBytes + " bytes, at most " + HEADER_BYTES_MAX
+                            + " are allowed; the properties, tag and keys of a message can have "
+                            + RemotingAttributeRules.BYTES_MAX + " bytes");
+            oversized = Optional.of(new OversizedHeader(second));
+            skippedBytes = frameBytes - headBytes;
+            in.skipBytes(Frame.PREFIX_BYTES);
+            return;
+        }
+        if (refusedCode == 0 && !isLetIn(frameBytes)) {
+            return;
+        }
+        if (in.readableBytes() < (refusedCode == 0 ? frameBytes : headBytes)) {
+            return;
+        }
+        Frame frame;
+        try {
+            frame = Frame.decode(second, in.nioBuffer(begin + Frame.PREFIX_BYTES, headBytes - Frame.PREFIX_BYTES));
+        } catch (IllegalArgumentException e) {
+            endUnreadable(in, e);
+            return;
+        }
+        heardNanos = System.nanoTime();
+        frames.incrementAndGet();
+        if (refusedCode != 0) {
+            in.skipBytes(headBytes);
+            skippedBytes = frameBytes - headBytes;
+            answerRefused(frame);
+            return;
+        }
+        in.skipBytes(headBytes);
+        int bodyBytes = (int) frameBytes - headBytes;
+        ByteString body = ByteString.copyFrom(in.nioBuffer(in.readerIndex(), bodyBytes));
+        in.skipBytes(bodyBytes);
+        giveBackMemory(); // The calls that are made of it count for themselves.
+        received(frame.withBody(body));
+    }
+
+    /**
+     * The superclass requests another read whenever it has passed no message on, which this handler never does. That
+     * would defeat {@link #readIfPossible}.
+     */
+    @Override
+    public void channelReadComplete(ChannelHandlerContext channel) {
+        discardSomeReadBytes();
+    }
+
+    private void skipHeader(OversizedHeader header, ByteBuf in) {
+        Frame frame;
+        try {
+            if (!header.read(in)) {
+                return;
+            }
+            frame = header.frame();
+        } catch (IllegalArgumentException e) {
+            endUnreadable(in, e);
+            return;
+        }
+        oversized = Optional.empty();
+        heardNanos = System.nanoTime();
+        frames.incrementAndGet();
+        answerRefused(frame);
+    }
+
+    private void endUnreadable(ByteBuf in, IllegalArgumentException cause) {
+        log.debug("a frame cannot be read, its connection is closed address={}", connection.address(), cause);
+        end();
+        in.skipBytes(in.readableBytes());
+    }
+
+    private void answerRefused(Frame frame) {
+        int code = refusedCode;
+        refusedCode = 0;
+        if (!frame.isResponse()) {
+            begin(frame).answer(code, refusedWhy);
+        }
+    }
+
+    /** Small frames always are; large ones when there is memory for them. */
+    private boolean isLetIn(long frameBytes) {
+        if (frameBytes <= ByteBudget.SMALL_BYTES_MAX || grantedBytes > 0) {
+            return true;
+        }
+        if (frameBytes > ClientPort.REQUEST_BYTES_MAX) {
+            refuse(
+                    Result.ILLEGAL,
+                    "the request has " + frameBytes + " bytes; the maximum message body size is "
+                            + ClientPort.BODY_BYTES_MAX);
+            return true;
+        }
+        if (clients.isNameServer()) {
+            refuse(Result.UNKNOWN_CODE, ONLY_BROKERS);
+            return true;
+        }
+        ByteBudget share = isUnauthenticated()
+                ? connection.limits().unauthenticatedRequests()
+                : connection.shareOf(connection.limits().requests(), user());
+        frameMemory = Optional.of(share);
+        if (share.take(frameBytes)) {
+            granted(frameBytes);
+            return true;
+        }
+        awaitsMemory = true;
+        context().channel().config().setAutoRead(false);
+        memory = share.await(frameBytes, () -> context().executor().execute(() -> memoryCame(frameBytes)));
+        if (memory.isPresent()) {
+            later(MEMORY_NANOS, () -> {
+                if (memory.filter(ByteBudget.Waiting::giveUp).isPresent()) {
+                    noMemory();
+                }
+            });
+        } else {
+            context().executor().execute(this::noMemory);
+        }
+        return false;
+    }
+
+    /** Records the user of a frame with a valid key. On the connection's thread. */
+    void verified(String user) {
+        verifiedUser = user;
+    }
+
+    private String user() {
+        return verifiedUser.isEmpty() ? connection.user() : verifiedUser;
+    }
+
+    /** A signature covers the body, so a frame can be attributed before it arrives only by the earlier frames. */
+    private boolean isUnauthenticated() {
+        return user().isEmpty() && clients.needsKeys();
+    }
+
+    /** Other clients need the memory, so the frame must arrive soon. */
+    private void granted(long frameBytes) {
+        grantedBytes = frameBytes;
+        int before = frames.get();
+        later(isUnauthenticated() ? ClientPort.UNAUTHENTICATED_REQUEST_MAX.toNanos() : UNREAD_NANOS, () -> {
+            if (grantedBytes > 0 && frames.get() == before) {
+                end();
+            }
+        });
+    }
+
+    private void memoryCame(long frameBytes) {
+        memory = Optional.empty();
+        granted(frameBytes);
+        if (context().isRemoved()) {
+            giveBackMemory();
+        } else {
+            readOn();
+        }
+    }
+
+    private void noMemory() {
+        memory = Optional.empty();
+        refuse(Result.BUSY, "the broker's request memory is full and nothing was done, send again");
+        readOn();
+    }
+
+    private void refuse(int code, String why) {
+        refusedCode = code;
+        refusedWhy = why;
+    }
+
+    private void readOn() {
+        awaitsMemory = false;
+        readIfPossible();
+        try {
+            channelRead(context(), Unpooled.EMPTY_BUFFER); // Looks again at what came before.
+        } catch (Exception e) {
+            context().fireExceptionCaught(e);
+        }
+    }
+
+    private void giveBackMemory() {
+        frameMemory.ifPresent(share -> share.giveBack(grantedBytes));
+        grantedBytes = 0;
+    }
+
+    private void received(Frame frame) {
+        if (frame.isResponse()) {
+            Consumer<Frame> waiting = asked.remove(frame.opaque());
+            if (waiting != null) {
+                waiting.accept(frame);
+            }
+            return;
+        }
+        Request request = begin(frame);
+        if (refusal.isPresent()) {
+            request.answer(Result.ERROR, refusal.get());
+        } else if (clients.isNameServer() && Sending.isSend(frame.code())) {
+            request.answer(Result.UNKNOWN_CODE, ONLY_BROKERS);
+        } else if (heldBytes.get() > HELD_BYTES_MAX) {
+            request.answer(Result.BUSY, "too many requests of this connection are in flight, send again later");
+        } else {
+            clients.take(request);
+        }
+    }
+
+    private Request begin(Frame frame) {
+        Request request = new Request(this, frame);
+        if (!frame.isOneWay()) {
+            unanswered.incrementAndGet();
+            heldBytes.addAndGet(request.heldBytes);
+        }
+        return request;
+    }
+
+    // ---- frames out ----
+
+    void answer(Request request, Frame answer) {
+        if (request.frame.isOneWay()) {
+            request.written();
+        } else {
+            write(answer, () -> finished(request));
+        }
+    }
+
+    /** The client waits until its own time is over. */
+    void leaveUnanswered(Request request) {
+        if (request.frame.isOneWay()) {
+            request.written();
+        } else {
+            later(0, () -> finished(request));
+        }
+    }
+
+    private void finished(Request request) {
+        request.written();
+        heldBytes.addAndGet(-request.heldBytes);
+        if (unanswered.decrementAndGet() == 0) {
+            leaving.ifPresent(this::leave);
+        }
+    }
+
+    /**
+     * Asks the client.
+     *
+     * @param answered on the connection's thread; with an error if there was no answer in time
+     */
+    void ask(int code, Map<String, String> fields, ByteString body, Consumer<Frame> answered) {
+        int opaque = opaques.incrementAndGet();
+        asked.put(opaque, answered);
+        writeCounted(Frame.request(code, opaque, false, fields, body));
+        Frame silence = Frame.request(code, opaque, false, Map.of(), ByteString.EMPTY)
+                .answer(Result.ERROR, "the client did not respond in time", Map.of(), ByteString.EMPTY);
+        later(ANSWER_NANOS, () -> {
+            if (asked.remove(opaque, answered)) {
+                answered.accept(silence);
+            }
+        });
+    }
+
+    /** Tells the client something that it does not answer. */
+    void tell(int code, Map<String, String> fields, ByteString body) {
+        writeCounted(Frame.request(code, opaques.incrementAndGet(), true, fields, body));
+    }
+
+    private void write(Frame frame, Runnable written) {
+        writer.orElseThrow().write(frame, written);
+    }
+
+    /** Before the connection closes. From another thread, the close is queued behind the scheduled flush anyway. */
+    private void flushPending() {
+        if (context().executor().inEventLoop()) {
+            writer.orElseThrow().flush();
+        }
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext channel) {
+        int change = ++writabilityChanges;
+        readIfPossible();
+        if (!channel.channel().isWritable()) {
+            later(UNREAD_NANOS, () -> {
+                if (writabilityChanges == change) {
+                    end();
+                }
+            });
+        }
+    }
+
+    /** A client that does not read its answers may not ask for more. */
+    private void readIfPossible() {
+        context()
+                .channel()
+                .config()
+                .setAutoRead(!awaitsMemory && context().channel().isWritable());
+    }
+
+    /** Whether it may be told more by itself: otherwise that would wait in memory. */
+    boolean takesMore() {
+        return context().channel().isWritable() && !answerMemory().isFull();
+    }
+
+    /** Returns the share of the response memory that this connection's user has. Any thread. */
+    ByteBudget answerMemory() {
+        return connection.limits().answers().of(user());
+    }
+
+    /** What no request waits for counts until the client has read it. */
+    private void writeCounted(Frame frame) {
+        ByteBudget answers = answerMemory();
+        int bytes = frame.body().size();
+        answers.takeAnyway(bytes);
+        write(frame, () -> answers.giveBack(bytes));
+    }
+
+    // ---- calls ----
+
+    FrameCall newCall(MethodDescriptor<?, ?> method, FrameCall.Answers answers) {
+        ChannelHandlerContext channel = context();
+        return new FrameCall(
+                clients.method(method),
+                connection.attributes(channel.channel().remoteAddress()),
+                () -> true, // Answers are collected until the last one; nobody would hear that the client reads again.
+                answers);
+    }
+
+    void begun(FrameCall call) {
+        calls.add(call);
+    }
+
+    void ended(FrameCall call) {
+        calls.remove(call);
+    }
+
+    ScheduledExecutorService timer() {
+        return context().executor();
+    }
+
+    Metadata headers(Request request, String group) {
+        return clients.headers(request, sessions.clientId(group));
+    }
+
+    /** The port stops: the connection ends when all requests are answered. */
+    boolean isLeaving() {
+        return leaving.isPresent();
+    }
+
+    /**
+     * Runs the action at once if it is leaving already.
+     *
+     * @return ends the watch
+     */
+    Runnable onLeaving(Runnable action) {
+        whenLeaving.add(action);
+        if (isLeaving()) {
+            action.run();
+        }
+        return () -> whenLeaving.remove(action);
+    }
+
+    // ---- the end ----
+
+    /** Closes it at once: the client connects again, or asks elsewhere. */
+    void end() {
+        flushPending();
+        var unused = context().close();
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext channel) throws Exception {
+        super.channelInactive(channel);
+        memory.ifPresent(ByteBudget.Waiting::giveUp);
+        giveBackMemory();
+        sessions.close();
+        Set.copyOf(calls).forEach(call -> call.cancel(Status.CANCELLED.withDescription("the client is gone")));
+        calls.clear();
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext channel, Throwable cause) {
+        log.debug("a connection broke address={}", connection.address(), cause);
+        end();
+    }
+
+    /** The port stops, or needs the place. */
+    @Override
+    public void close(ChannelHandlerContext channel, ChannelPromise promise) {
+        leaving = Optional.of(promise);
+        Set.copyOf(whenLeaving).forEach(Runnable::run);
+        if (unanswered.get() == 0) {
+            leave(promise);
+        } else {
+            later(LEAVING_NANOS, () -> leave(promise));
+        }
+    }
+
+    private void leave(ChannelPromise promise) {
+        flushPending();
+        if (!promise.isDone()) {
+            if (unanswered.get() == 0) {
+                lingers(-1); // The last answers may be on their way.
+            }
+            var unused = context().close(promise);
+        }
+    }
+
+    @Override
+    public int newestCall() {
+        return frames.get();
+    }
+
+    @Override
+    public boolean hasCalls() {
+        return unanswered.get() > 0 || sessions.areOpen();
+    }
+
+    /** Only gRPC writes here, what no classic client understands. */
+    @Override
+    public void write(ChannelHandlerContext channel, Object message, ChannelPromise promise) {
+        ReferenceCountUtil.release(message);
+        var unused = promise.setSuccess();
+    }
+
+    // ---- as it is ----
+
+    @Override
+    public void bind(ChannelHandlerContext channel, SocketAddress address, ChannelPromise promise) {
+        var unused = channel.bind(address, promise);
+    }
+
+    @Override
+    public void connect(ChannelHandlerContext channel, SocketAddress to, SocketAddress from, ChannelPromise promise) {
+        var unused = channel.connect(to, from, promise);
+    }
+
+    @Override
+    public void disconnect(ChannelHandlerContext channel, ChannelPromise promise) {
+        close(channel, promise);
+    }
+
+    @Override
+    public void deregister(ChannelHandlerContext channel, ChannelPromise promise) {
+        var unused = channel.deregister(promise);
+    }
+
+    @Override
+    public void read(ChannelHandlerContext channel) {
+        channel.read();
+    }
+
+    @Override
+    public void flush(ChannelHandlerContext channel) {
+        channel.flush();
+    }
+}

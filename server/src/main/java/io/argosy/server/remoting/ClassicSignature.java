@@ -1,0 +1,61 @@
+package io.argosy.server.remoting;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.argosy.proto.v2.TransactionResolution;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.grpc.Metadata;
+import java.util.Base64;
+import java.util.Optional;
+
+/**
+ * What a classic client has signed, on its way from a name server, which knows no users, to a broker.
+ *
+ * @param signature base64 of HMAC-SHA1 over the bytes
+ */
+@SuppressWarnings("ArrayRecordComponent") // Nobody compares them.
+public record ClassicSignature(String accessKey, byte[] signed, String signature) {
+
+    private static final String KIND = "Classic";
+
+    private static final Metadata.Key<String> AUTHORIZATION =
+            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Metadata.Key<String> DATE_TIME =
+            Metadata.Key.of("x-mq-date-time", Metadata.ASCII_STRING_MARSHALLER);
+
+    void putInto(Metadata headers) {
+        Base64.Encoder text = Base64.getEncoder();
+        headers.put(
+                AUTHORIZATION,
+                KIND
+                        + ' '
+                        + text.encodeToString(accessKey.getBytes(UTF_8))
+                        + ' '
+                        + text.encodeToString(signature.getBytes(UTF_8)));
+        headers.put(DATE_TIME, text.encodeToString(signed));
+    }
+
+    /** Whether the signed bytes are those of a request that ends this transaction with this outcome. */
+    public boolean coversEnd(String brokerGroup, long ticket, TransactionResolution outcome) {
+        return Transactions.signedPart(brokerGroup, ticket, outcome)
+                .matcher(new String(signed, UTF_8))
+                .find();
+    }
+
+    /** Empty if the client is none of these. */
+    public static Optional<ClassicSignature> of(ClientHeaders headers) {
+        String[] parts = headers.authorization().split(" ", -1);
+        if (parts.length != 3 || !parts[0].equals(KIND)) {
+            return Optional.empty();
+        }
+        Base64.Decoder bytes = Base64.getDecoder();
+        try {
+            return Optional.of(new ClassicSignature(
+                    new String(bytes.decode(parts[1]), UTF_8),
+                    bytes.decode(headers.dateTime()),
+                    new String(bytes.decode(parts[2]), UTF_8)));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package io.argosy.server.remoting;
+
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Writes the frames of one connection, in order, with one flush per event-loop turn. Small frames share a buffer.
+ *
+ * <p>Any thread may call {@link #write}. The lock guards only the list of pending frames: one event-loop task for each
+ * frame would cost more than writing the frame.
+ */
+final class FrameWriter {
+
+    /**
+     * The size from which a body is not copied, and pending frames are passed to the channel without waiting for the end
+     * of the turn, so that they count towards its writability.
+     */
+    static final int BUFFER_BYTES = 16 << 10;
+
+    private record Pending(Frame frame, Runnable written) {}
+
+    private final ChannelHandlerContext channel;
+
+    // Guarded by this.
+    private List<Pending> pending = new ArrayList<>();
+    private long pendingBytes;
+    private boolean flushScheduled;
+
+    FrameWriter(ChannelHandlerContext channel) {
+        this.channel = channel;
+    }
+
+    /** @param written runs on the connection's thread when the frame is in the socket, or the connection is closed */
+    void write(Frame frame, Runnable written) {
+        boolean schedule;
+        boolean large;
+        synchronized (this) {
+            pending.add(new Pending(frame, written));
+            pendingBytes += frame.body().size() + frame.remark().length();
+            large = pendingBytes >= BUFFER_BYTES;
+            schedule = !flushScheduled;
+            flushScheduled = true;
+        }
+        if (large && channel.executor().inEventLoop()) {
+            flush();
+        }
+        if (schedule) {
+            channel.executor().execute(this::scheduledFlush);
+        }
+    }
+
+    private void scheduledFlush() {
+        synchronized (this) {
+            flushScheduled = false;
+        }
+        flush();
+    }
+
+    /** Writes the pending frames to the socket. Must run on the connection's thread. */
+    void flush() {
+        List<Pending> frames;
+        synchronized (this) {
+            if (pending.isEmpty()) {
+                return;
+            }
+            frames = pending;
+            pending = new ArrayList<>();
+            pendingBytes = 0;
+        }
+        for (int next = 0; next < frames.size(); ) {
+            next = writeBuffer(frames, next);
+        }
+        channel.flush();
+    }
+
+    /** Writes frames until a buffer is full, and returns the index of the first frame that is left. */
+    private int writeBuffer(List<Pending> frames, int first) {
+        ByteBuf buffer = channel.alloc().ioBuffer();
+        List<Runnable> written = new ArrayList<>();
+        int next = first;
+        while (next < frames.size() && buffer.readableBytes() < BUFFER_BYTES) {
+            Pending each = frames.get(next++);
+            written.add(each.written);
+            buffer.writeBytes(each.frame.encodeHead());
+            if (each.frame.body().size() >= BUFFER_BYTES) {
+                buffer = Unpooled.wrappedBuffer(
+                        buffer, Unpooled.wrappedBuffer(each.frame.body().asReadOnlyByteBuffer()));
+            } else if (!each.frame.body().isEmpty()) {
+                buffer.writeBytes(each.frame.body().asReadOnlyByteBuffer());
+            }
+        }
+        var unused = channel.write(buffer).addListener(done -> written.forEach(Runnable::run));
+        return next;
+    }
+}

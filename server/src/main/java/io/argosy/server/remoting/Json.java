@@ -1,0 +1,248 @@
+package io.argosy.server.remoting;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * One JSON object, as classic clients send it. What is missing or of another type is read as nothing: clients of
+ * several languages and ten years leave out different things.
+ *
+ * @param members texts, {@link Number}s, {@link Boolean}s, lists and objects
+ */
+record Json(Map<String, Object> members) {
+
+    private static final int DEPTH_MAX = 16;
+
+    static final Json EMPTY = new Json(Map.of());
+
+    /** @throws IllegalArgumentException if it is no JSON object */
+    static Json parse(String text) {
+        Reader reader = new Reader(text);
+        Object value = reader.value(0);
+        reader.end();
+        if (value instanceof Json object) {
+            return object;
+        }
+        throw new IllegalArgumentException("not a JSON object");
+    }
+
+    Optional<String> text(String name) {
+        Object value = members.get(name);
+        return value == null || value instanceof Json || value instanceof List
+                ? Optional.empty()
+                : Optional.of(value.toString());
+    }
+
+    long number(String name) {
+        return members.get(name) instanceof Number number ? number.longValue() : 0;
+    }
+
+    boolean flag(String name) {
+        return Boolean.TRUE.equals(members.get(name));
+    }
+
+    Json object(String name) {
+        return members.get(name) instanceof Json object ? object : EMPTY;
+    }
+
+    List<Json> objects(String name) {
+        List<Json> objects = new ArrayList<>();
+        if (members.get(name) instanceof List<?> values) {
+            for (Object value : values) {
+                if (value instanceof Json object) {
+                    objects.add(object);
+                }
+            }
+        }
+        return objects;
+    }
+
+    /** All members that are texts, numbers or truth values, as texts. */
+    Map<String, String> texts() {
+        Map<String, String> texts = new LinkedHashMap<>();
+        members.keySet().forEach(name -> text(name).ifPresent(text -> texts.put(name, text)));
+        return texts;
+    }
+
+    /** Appends a text with its quotes. */
+    static StringBuilder quote(StringBuilder out, String text) {
+        out.append('"');
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            switch (c) {
+                case '"', '\\' -> out.append('\\').append(c);
+                case '\n' -> out.append("\\n");
+                case '\r' -> out.append("\\r");
+                case '\t' -> out.append("\\t");
+                default -> {
+                    if (c < ' ' || c == '\u2028' || c == '\u2029') {
+                        out.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
+                    } else {
+                        out.append(c);
+                    }
+                }
+            }
+        }
+        return out.append('"');
+    }
+
+    static String quoted(String text) {
+        return quote(new StringBuilder(text.length() + 2), text).toString();
+    }
+
+    private static final class Reader {
+
+        /** For null, which a map cannot hold as it is; no question finds it. */
+        private static final Object NOTHING = List.of();
+
+        private final String text;
+        private int at;
+
+        Reader(String text) {
+            this.text = text;
+        }
+
+        Object value(int depth) {
+            if (depth > DEPTH_MAX) {
+                throw wrong("is nested too deeply");
+            }
+            return switch (peek()) {
+                case '{' -> object(depth);
+                case '[' -> array(depth);
+                case '"' -> string();
+                case 't' -> word("true", true);
+                case 'f' -> word("false", false);
+                case 'n' -> word("null", NOTHING);
+                default -> number();
+            };
+        }
+
+        void end() {
+            space();
+            if (at < text.length()) {
+                throw wrong("goes on after its end");
+            }
+        }
+
+        private Json object(int depth) {
+            Map<String, Object> members = new LinkedHashMap<>();
+            at++;
+            while (peek() != '}') {
+                if (!members.isEmpty()) {
+                    take(',');
+                }
+                // Keys of some maps are bare numbers, or objects that name a queue.
+                String name = (peek() == '"' ? string() : peek() == '{' ? value(depth + 1) : number()).toString();
+                take(':');
+                members.put(name, value(depth + 1));
+            }
+            at++;
+            return new Json(members);
+        }
+
+        private List<Object> array(int depth) {
+            List<Object> values = new ArrayList<>();
+            at++;
+            while (peek() != ']') {
+                if (!values.isEmpty()) {
+                    take(',');
+                }
+                values.add(value(depth + 1));
+            }
+            at++;
+            return values;
+        }
+
+        private String string() {
+            take('"');
+            int end = at;
+            while (end < text.length() && text.charAt(end) != '"' && text.charAt(end) != '\\') {
+                end++;
+            }
+            StringBuilder out = new StringBuilder(text.substring(at, end));
+            at = end;
+            while (next() != '"') {
+                char c = text.charAt(at - 1);
+                out.append(c == '\\' ? escaped() : c);
+            }
+            return out.toString();
+        }
+
+        private char escaped() {
+            char c = next();
+            return switch (c) {
+                case 'n' -> '\n';
+                case 'r' -> '\r';
+                case 't' -> '\t';
+                case 'b' -> '\b';
+                case 'f' -> '\f';
+                case 'u' -> {
+                    if (at + 4 > text.length()) {
+                        throw wrong("ends early");
+                    }
+                    at += 4;
+                    yield (char) Integer.parseInt(text.substring(at - 4, at), 16);
+                }
+                default -> c;
+            };
+        }
+
+        private Number number() {
+            int begin = at;
+            while (at < text.length() && "+-.eE0123456789".indexOf(text.charAt(at)) >= 0) {
+                at++;
+            }
+            String digits = text.substring(begin, at);
+            if (digits.isEmpty()) {
+                throw wrong("has an unexpected character");
+            }
+            return digits.matches("-?\\d{1,18}")
+                    ? (Number) Long.parseLong(digits)
+                    : (Number) Double.parseDouble(digits);
+        }
+
+        private Object word(String word, Object value) {
+            if (!text.startsWith(word, at)) {
+                throw wrong("has an unexpected word");
+            }
+            at += word.length();
+            return value;
+        }
+
+        private void space() {
+            while (at < text.length() && text.charAt(at) <= ' ') {
+                at++;
+            }
+        }
+
+        private char peek() {
+            space();
+            if (at >= text.length()) {
+                throw wrong("ends early");
+            }
+            return text.charAt(at);
+        }
+
+        private char next() {
+            if (at >= text.length()) {
+                throw wrong("ends early");
+            }
+            return text.charAt(at++);
+        }
+
+        private void take(char wanted) {
+            if (peek() != wanted) {
+                throw wrong("lacks a '" + wanted + "'");
+            }
+            at++;
+        }
+
+        private IllegalArgumentException wrong(String what) {
+            return new IllegalArgumentException("JSON " + what + " at character " + at);
+        }
+    }
+}

@@ -1,0 +1,354 @@
+package io.argosy.server.remoting;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.Status;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.wire.protocol.ClientMethod;
+import io.grpc.MethodDescriptor;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A request of a client, from its frame to the answer. Any thread may answer it, once. */
+final class Request {
+
+    private static final Logger log = LoggerFactory.getLogger(Request.class);
+
+    /** A heartbeat has some 300 bytes for each topic of each group. */
+    static final int TEXT_BYTES_MAX = 512 << 10;
+
+    /**
+     * The C++ client reads both an error and a missing response as "no offset". After this value it retries in its next
+     * rebalance.
+     */
+    private static final Map<String, String> CPP_OFFSET_QUERY_FAILED = Map.of("offset", "-2");
+
+    private static final String HAS_NAMESPACE = "nsd";
+    private static final String NAMESPACE = "ns";
+    private static final Set<String> ABOUT_CLIENTS = Set.of(HAS_NAMESPACE, NAMESPACE);
+
+    final ClassicConnection connection;
+    final Frame frame;
+
+    /** The charge for this request until it is answered. */
+    final long heldBytes;
+
+    /** Whose access key signed it, or whose certificate the client has shown; empty if there is none. */
+    volatile String user = "";
+
+    /** When that was made by which it is known. */
+    volatile long userSinceMillis;
+
+    private final List<Runnable> whenWritten = new ArrayList<>(1);
+    /** Guarded by the list. */
+    private boolean isWritten;
+
+    private final AtomicBoolean answered = new AtomicBoolean();
+
+    /** What happens if a call has no answer. */
+    private volatile Consumer<String> failure = why -> answer(Result.ERROR, why);
+
+    /** Handles a call that is rejected for its credentials or permissions. */
+    private volatile Consumer<String> denial = why -> answer(Result.NO_RIGHT, why);
+
+    private volatile @Nullable FrameCall newest;
+
+    Request(ClassicConnection connection, Frame frame) {
+        this.connection = connection;
+        this.frame = frame;
+        this.heldBytes = frame.heldBytes();
+    }
+
+    // ---- fields ----
+
+    Optional<String> find(String name) {
+        return Optional.ofNullable(frame.fields().get(name));
+    }
+
+    String text(String name) {
+        return find(name).orElseThrow(() -> new Result.Refused(Result.ILLEGAL, "the field " + name + " is missing"));
+    }
+
+    String textOr(String name, String other) {
+        return find(name).orElse(other);
+    }
+
+    long number(String name) {
+        return number(name, text(name));
+    }
+
+    long numberOr(String name, long other) {
+        return find(name)
+                .filter(text -> !text.equals("null"))
+                .map(text -> number(name, text))
+                .orElse(other);
+    }
+
+    private static long number(String name, String text) {
+        try {
+            return Long.parseLong(text);
+        } catch (NumberFormatException e) {
+            throw new Result.Refused(Result.ILLEGAL, "the field " + name + " is not a number: " + text);
+        }
+    }
+
+    boolean flag(String name) {
+        return find(name).filter("true"::equalsIgnoreCase).isPresent();
+    }
+
+    /** Of requests that have text there. */
+    Json body() {
+        if (frame.body().size() > TEXT_BYTES_MAX) {
+            throw new Result.Refused(
+                    Result.ILLEGAL,
+                    "the body has " + frame.body().size() + " bytes; " + TEXT_BYTES_MAX
+                            + " are allowed in this request");
+        }
+        try {
+            return Json.parse(frame.body().toStringUtf8());
+        } catch (IllegalArgumentException e) {
+            throw new Result.Refused(Result.ILLEGAL, "the body cannot be read: " + e.getMessage());
+        }
+    }
+
+    /** That the client names beside its plain names; 4.x clients write it into them. */
+    String namespace() {
+        return flag(HAS_NAMESPACE) ? textOr(NAMESPACE, "") : "";
+    }
+
+    /** What the cluster calls a topic or a group of this client. */
+    String full(String name) {
+        return connection.clients().namespaces().full(namespace(), name);
+    }
+
+    static Resource resource(String name) {
+        return Resource.newBuilder().setName(name).build();
+    }
+
+    // ---- answers ----
+
+    void answer(int code, String why) {
+        answer(code, why, Map.of(), ByteString.EMPTY);
+    }
+
+    void done(Map<String, String> fields) {
+        answer(Result.DONE, "", fields, ByteString.EMPTY);
+    }
+
+    void done(String body) {
+        answer(Result.DONE, "", Map.of(), ByteString.copyFromUtf8(body));
+    }
+
+    void answer(int code, String why, Map<String, String> fields, ByteString body) {
+        if (!answered.compareAndSet(false, true)) {
+            return;
+        }
+        if (frame.code() == Pulling.COMMITTED && code != Result.DONE && code != Result.NOT_FOUND) {
+            // Clients up to 4.9.8 take any error for "nowhere yet", and go on behind messages that nobody has read.
+            log.debug(
+                    "cannot return the committed offset to a remoting consumer group={} address={} reason={}",
+                    textOr("consumerGroup", ""),
+                    connection.client().address(),
+                    why);
+            if (Language.failsWithoutField(frame.language())) {
+                connection.answer(this, frame.answer(Result.DONE, why, Map.of(), ByteString.EMPTY));
+            } else if (Language.isCpp(frame.language())) {
+                connection.answer(this, frame.answer(Result.DONE, why, CPP_OFFSET_QUERY_FAILED, ByteString.EMPTY));
+            } else {
+                connection.end();
+            }
+        } else if (code != Result.DONE && GoClient.ignoresResponseCode(frame)) {
+            log.debug(
+                    "a failed request of a Go client gets no response code={} address={} reason={}",
+                    frame.code(),
+                    connection.client().address(),
+                    why);
+            connection.leaveUnanswered(this);
+        } else {
+            int sent = Sending.isSend(frame.code()) ? Result.forProducer(code, why) : code;
+            connection.answer(this, frame.answer(sent, why, fields, body));
+        }
+    }
+
+    void refuse(Status status) {
+        answer(Result.of(status), status.getMessage());
+    }
+
+    /** The newest call of it is not needed any more. */
+    void cancel() {
+        FrameCall call = newest;
+        if (call != null) {
+            call.cancel(io.grpc.Status.CANCELLED);
+        }
+    }
+
+    /** There will be no other answer. */
+    void fail(String why) {
+        failure.accept(why);
+    }
+
+    /**
+     * For calls beside this request: they do not answer it, and may last. So only that is kept of it which says who
+     * asks.
+     */
+    Request apart(Consumer<String> failed) {
+        Request beside = new Request(connection, frame.withoutContent(ABOUT_CLIENTS));
+        beside.user = user;
+        beside.userSinceMillis = userSinceMillis;
+        beside.answered.set(true);
+        beside.written(); // Nothing of it ever is.
+        beside.failure = failed;
+        return beside;
+    }
+
+    boolean isAnswered() {
+        return answered.get();
+    }
+
+    /** The connection has sent the answer, or is closed. */
+    void written() {
+        List<Runnable> actions;
+        synchronized (whenWritten) {
+            isWritten = true;
+            actions = List.copyOf(whenWritten);
+            whenWritten.clear();
+        }
+        actions.forEach(Runnable::run);
+    }
+
+    /** For an answer that no error may be. */
+    void onFailure(Consumer<String> action) {
+        failure = action;
+    }
+
+    /** Replaces the response to an admin call that is rejected for its credentials or permissions. */
+    void onDenied(Consumer<String> action) {
+        denial = action;
+    }
+
+    // ---- calls ----
+
+    <A extends MessageLite> void call(
+            ClientMethod method,
+            String group,
+            MessageLite message,
+            Duration patience,
+            Parser<A> parser,
+            Consumer<List<A>> answered) {
+        call(method.descriptor(), group, message, patience, parser, answered);
+    }
+
+    /**
+     * Makes a call of it.
+     *
+     * @param group of the client, which is one client for each of its groups
+     * @param answered takes all answers at their end
+     */
+    <A extends MessageLite> void call(
+            MethodDescriptor<?, ?> method,
+            String group,
+            MessageLite message,
+            Duration patience,
+            Parser<A> parser,
+            Consumer<List<A>> answered) {
+        List<ByteString> messages = new ArrayList<>(2);
+        FrameCall[] call = new FrameCall[1];
+        FrameCall started = connection.newCall(method, new FrameCall.Answers() {
+            @Override
+            public void next(ByteString answer) {
+                messages.add(answer);
+            }
+
+            @Override
+            public void end(io.grpc.Status status) {
+                connection.ended(call[0]);
+                if (!isAnswered()
+                        && (status.getCode() == io.grpc.Status.Code.PERMISSION_DENIED
+                                || status.getCode() == io.grpc.Status.Code.UNAUTHENTICATED)) {
+                    denial.accept(String.valueOf(status.getDescription()));
+                    return;
+                }
+                if (!status.isOk()) {
+                    failure.accept(
+                            status.getCode() == io.grpc.Status.Code.DEADLINE_EXCEEDED
+                                    ? "no leader responded in time"
+                                    : String.valueOf(status.getDescription()));
+                    return;
+                }
+                whenWritten(call[0]::read);
+                run(() -> {
+                    List<A> answers = new ArrayList<>(messages.size());
+                    for (ByteString each : messages) {
+                        answers.add(read(each, parser));
+                    }
+                    answered.accept(answers);
+                });
+            }
+        });
+        call[0] = started;
+        newest = started;
+        connection.begun(started);
+        started.start(connection.headers(this, group), patience.toNanos(), connection.timer());
+        started.send(message.toByteString());
+        started.halfClose();
+    }
+
+    private static <A> A read(ByteString bytes, Parser<A> parser) {
+        try {
+            return parser.parseFrom(bytes);
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("an answer of this process cannot be read", e);
+        }
+    }
+
+    /** What the action refuses, or fails in, is the answer. */
+    void run(Runnable action) {
+        try {
+            action.run();
+        } catch (Result.Refused refused) {
+            answer(refused.code, refused.why());
+        } catch (RuntimeException e) {
+            log.error(
+                    "a request of a remoting client failed code={} address={}",
+                    frame.code(),
+                    connection.client().address(),
+                    e);
+            fail("see the server's log");
+        }
+    }
+
+    /** Goes on when the call that was just answered is over: the next one may bring something into the log. */
+    void next(Runnable action) {
+        connection.later(0, () -> run(action));
+    }
+
+    /** Counts memory of the answer until the client has read it. */
+    void holds(long bytes) {
+        ByteBudget answers = connection.answerMemory();
+        answers.takeAnyway(bytes);
+        whenWritten(() -> answers.giveBack(bytes));
+    }
+
+    /** Runs the action when the client has the answer, or is gone; at once if that was before. */
+    void whenWritten(Runnable action) {
+        synchronized (whenWritten) {
+            if (!isWritten) {
+                whenWritten.add(action);
+                return;
+            }
+        }
+        action.run();
+    }
+}

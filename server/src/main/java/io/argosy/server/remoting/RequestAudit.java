@@ -1,0 +1,46 @@
+package io.argosy.server.remoting;
+
+import io.argosy.server.remoting.ClassicAudit.Event;
+import io.argosy.server.remoting.ClassicAudit.Kind;
+
+/**
+ * Audit events for the remoting requests that are served in this package. Requests that become administrative calls
+ * are recorded by those calls.
+ */
+record RequestAudit(ClassicAudit audit) {
+
+    /** A client chooses the names in its request, and a header can have 64 KiB. */
+    private static final int CHARS_MAX = 300;
+
+    /** @param topic by its full name */
+    void read(Request request, String topic) {
+        record(Kind.READ, request.user, request, "read messages", "topic:" + topic, "");
+    }
+
+    /** @param topic by its full name */
+    void redelivered(Request request, String topic, String group) {
+        record(Kind.READ, request.user, request, "redeliver messages to group " + group, "topic:" + topic, "");
+    }
+
+    /** Records that the user lacks a permission, and returns the error for the client. */
+    Result.Refused denied(Request request, String action, String resource, String why) {
+        record(Kind.REFUSAL, request.user, request, action, resource, why);
+        return new Result.Refused(Result.NO_RIGHT, why);
+    }
+
+    void failedLogin(Request request, String accessKey, String why) {
+        record(Kind.FAILED_LOGIN, accessKey, request, "log in", "", why);
+    }
+
+    /** The audit log attributes an event without a user to the cluster secret, so such requests are left out. */
+    private void record(Kind kind, String user, Request request, String action, String resource, String details) {
+        if (!user.isEmpty()) {
+            String address = request.connection.client().address();
+            audit.record(new Event(kind, cut(user), address, cut(action), cut(resource), cut(details)));
+        }
+    }
+
+    private static String cut(String text) {
+        return text.length() <= CHARS_MAX ? text : text.substring(0, CHARS_MAX) + "...";
+    }
+}

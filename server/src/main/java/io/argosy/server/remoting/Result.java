@@ -1,0 +1,87 @@
+package io.argosy.server.remoting;
+
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Status;
+import io.argosy.wire.access.Quota;
+
+/** How a request went, as a code that classic clients act on. */
+final class Result {
+
+    static final int DONE = 0;
+
+    /** Producers retry a send on another broker after this code. */
+    static final int ERROR = 1;
+
+    /** Java producers before 5.3.0 do not retry a send after this code; see {@link #forProducer}. */
+    static final int BUSY = 2;
+
+    static final int UNKNOWN_CODE = 3;
+
+    /** The request itself is wrong: clients do not repeat it. */
+    static final int ILLEGAL = 13;
+
+    /** Producers of all versions retry a send on another broker after this code. */
+    static final int UNAVAILABLE = 14;
+
+    static final int NO_RIGHT = 16;
+    static final int NO_TOPIC = 17;
+
+    /** Clients ask again from the next offset that the answer names; after the second one they skip to it. */
+    static final int NOTHING_YET = 19;
+
+    static final int FILTERED = 20;
+    static final int MOVED = 21;
+
+    static final int NOT_FOUND = 22;
+
+    static final int ILLEGAL_FILTER = 23;
+    static final int NO_SUBSCRIPTION = 24;
+    static final int SUBSCRIPTION_OUTDATED = 25;
+
+    static final int NOT_ONLINE = 206;
+
+    private Result() {}
+
+    static int of(Status status) {
+        return of(status.getCode());
+    }
+
+    /** Returns the code for a response to a send. Only an exhausted quota makes a retry on another broker pointless. */
+    static int forProducer(int code, String reason) {
+        return code == BUSY && !reason.contains(Quota.USED_UP) ? UNAVAILABLE : code;
+    }
+
+    private static int of(Code code) {
+        return switch (code) {
+            case OK -> DONE;
+            case TOO_MANY_REQUESTS, HA_NOT_AVAILABLE -> BUSY;
+            case FORBIDDEN, UNAUTHORIZED -> NO_RIGHT;
+            case TOPIC_NOT_FOUND -> NO_TOPIC;
+            case INTERNAL_ERROR,
+                    INTERNAL_SERVER_ERROR,
+                    PROXY_TIMEOUT,
+                    REQUEST_TIMEOUT,
+                    MASTER_PERSISTENCE_TIMEOUT,
+                    SLAVE_PERSISTENCE_TIMEOUT,
+                    FAILED_TO_CONSUME_MESSAGE -> ERROR;
+            default -> ILLEGAL;
+        };
+    }
+
+    /** Ends a request with an answer that says why. */
+    static final class Refused extends RuntimeException {
+
+        private static final long serialVersionUID = 1;
+
+        final int code;
+
+        Refused(int code, String why) {
+            super(why, null, false, false);
+            this.code = code;
+        }
+
+        String why() {
+            return String.valueOf(getMessage());
+        }
+    }
+}

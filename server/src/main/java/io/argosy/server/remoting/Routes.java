@@ -1,0 +1,239 @@
+package io.argosy.server.remoting;
+
+import io.argosy.proto.v2.Permission;
+import io.argosy.proto.v2.QueryRouteRequest;
+import io.argosy.proto.v2.QueryRouteResponse;
+import io.argosy.proto.v2.Resource;
+import io.argosy.wire.name.Addresses;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.ClientMethod;
+import io.argosy.wire.route.Caller;
+import io.argosy.wire.route.RouteEncoder;
+import io.argosy.wire.route.RouteSource;
+import io.argosy.wire.route.RouteSource.Group;
+import io.argosy.wire.route.RouteSource.Place;
+import io.argosy.wire.route.RouteSource.Replica;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * Where classic clients find a topic. They send again at once only to another broker name, so that each replica of a
+ * group has one: the first to read and to write, the others to write. Queue 5 is queue 5 under each of them. How many
+ * there are never changes while replicas come and go, because applications choose by it: the name of a dead one leads
+ * to one that lives.
+ */
+final class Routes {
+
+    /** The cluster, as clients are told. */
+    static final String CLUSTER = "argosy";
+
+    /** Answers to requests of clients go there, and are stored nowhere. */
+    static final String REPLY_TOPIC = CLUSTER + "_REPLY_TOPIC";
+
+    /** {@code createTopic} of a client sends its request to the brokers in the route of this topic. */
+    private static final String CREATE_TOPIC_KEY = "TBW102";
+
+    /** Clients wait for 3 s. */
+    private static final Duration PATIENCE = Duration.ofMillis(2500);
+
+    private static final int FIELD_CHARS_MAX = 2000;
+
+    private static final int READ = 4;
+    private static final int WRITE = 2;
+
+    /** Since 4.9.4 clients take quoted keys; those of other languages before that did not. */
+    private static final int STANDARD_JSON = 401;
+
+    private final RouteSource source;
+    private final RouteEncoder encoder;
+    private final Supplier<Namespaces> namespaces;
+    private final ClassicKeys keys;
+
+    Routes(RouteSource source, Supplier<Namespaces> namespaces, ClassicKeys keys) {
+        this.keys = keys;
+        this.source = source;
+        this.encoder = new RouteEncoder(source);
+        this.namespaces = namespaces;
+    }
+
+    void route(Request request) {
+        if (request.text("topic").equals(CREATE_TOPIC_KEY)) {
+            tell(request, CREATE_TOPIC_KEY); // It belongs to no namespace, and shows only the addresses of brokers.
+            return;
+        }
+        String topic = namespaces.get().full(request.namespace(), request.text("topic"));
+        ifPermitted(request, topic, () -> tell(request, topic));
+    }
+
+    /** Passes on the number of readable queues by broker name, or rejects the request as {@link #route} would. */
+    void readQueueCounts(Request request, String name, Consumer<Map<String, Integer>> action) {
+        String topic = request.full(name);
+        Runnable count = () -> {
+            List<Place> places = places(topic);
+            if (places.isEmpty()) {
+                request.answer(
+                        Result.NO_TOPIC, RouteEncoder.topicNotFound(topic).getMessage());
+            } else {
+                action.accept(places.stream()
+                        .filter(place -> (permission(place.permission()) & READ) != 0)
+                        .collect(Collectors.toMap(place -> place.group().name(), Place::queueCount)));
+            }
+        };
+        ifPermitted(request, topic, () -> encoder.whenFresh(Request.resource(topic), count));
+    }
+
+    private void ifPermitted(Request request, String topic, Runnable action) {
+        if (!keys.judgesRoutes() || !ReplyTopics.groupsOf(topic, source).isEmpty()) {
+            action.run();
+            return;
+        }
+        if (request.frame.fields().values().stream().mapToInt(String::length).sum() > FIELD_CHARS_MAX) {
+            // It may go on to a broker as headers, which have limits.
+            throw new Result.Refused(Result.ILLEGAL, "the request is too long");
+        }
+        // Whoever judges official clients says whether this one may know; the route itself has another form.
+        request.call(
+                ClientMethod.QUERY_ROUTE,
+                "",
+                QueryRouteRequest.newBuilder().setTopic(Request.resource(topic)).build(),
+                PATIENCE,
+                QueryRouteResponse.parser(),
+                answers -> {
+                    switch (answers.get(0).getStatus().getCode()) {
+                        case OK, TOPIC_NOT_FOUND, ILLEGAL_TOPIC -> action.run();
+                        default -> request.refuse(answers.get(0).getStatus());
+                    }
+                });
+    }
+
+    private void tell(Request request, String topic) {
+        boolean quoted = isQuoted(request);
+        encoder.whenFresh(Resource.newBuilder().setName(topic).build(), () -> {
+            List<Place> places = places(topic);
+            if (places.isEmpty() && topic.equals(CREATE_TOPIC_KEY)) {
+                request.answer(
+                        Result.NO_TOPIC,
+                        RouteEncoder.topicNotFound(topic).getMessage()
+                                + "; no running broker group has topic.autoCreate on, so use 'argosy topic create'");
+            } else if (places.isEmpty()) {
+                request.answer(
+                        Result.NO_TOPIC, RouteEncoder.topicNotFound(topic).getMessage());
+            } else {
+                request.done(json(places, quoted));
+            }
+        });
+    }
+
+    static boolean isQuoted(Request request) {
+        return request.flag("acceptStandardJsonOnly") || request.frame.version() >= STANDARD_JSON;
+    }
+
+    private List<Place> places(String topic) {
+        List<Group> ofReplies = ReplyTopics.groupsOf(topic, source);
+        if (!ofReplies.isEmpty()) {
+            return ofReplies.stream()
+                    .map(group -> new Place(group, 1, List.of(), Permission.WRITE))
+                    .toList();
+        }
+        if (StoredForm.isRetry(topic)) {
+            return source.answeringGroups().stream()
+                    .map(group -> new Place(group, 1, List.of(), Permission.READ_WRITE))
+                    .toList();
+        }
+        if (topic.equals(CREATE_TOPIC_KEY)) {
+            // This route has no queues, because a producer that gets no route for its own topic would send to these.
+            return source.answeringGroups().stream()
+                    .filter(group -> group.autoCreateQueues().isPresent())
+                    .map(group -> new Place(group, 1, List.of(), Permission.NONE))
+                    .toList();
+        }
+        return ResourceNames.topicProblem(topic).isPresent() ? List.of() : encoder.places(topic, Caller.JAVA);
+    }
+
+    private static String json(List<Place> places, boolean quoted) {
+        List<String> brokers = new ArrayList<>();
+        List<String> queues = new ArrayList<>();
+        for (Place place : places) {
+            Group group = place.group();
+            Replica first = first(group);
+            List<String> addresses = new ArrayList<>();
+            addresses.add(address(0, first, quoted));
+            group.replicas()
+                    .forEach(each -> addresses.add(address(each.id(), takes(group, each) ? each : first, quoted)));
+            brokers.add(broker(group.name(), addresses));
+            int permission = permission(place.permission());
+            queues.add(queue(group.name(), place.queueCount(), permission));
+            if ((permission & WRITE) != 0) {
+                furtherNames(group).forEach((name, replica) -> {
+                    brokers.add(broker(name, List.of(address(0, replica, quoted))));
+                    queues.add(queue(name, place.queueCount(), WRITE));
+                });
+            }
+        }
+        return "{\"brokerDatas\":[" + String.join(",", brokers) + "],\"filterServerTable\":{},\"queueDatas\":["
+                + String.join(",", queues) + "]}";
+    }
+
+    /** Those to write, and where each leads. */
+    static Map<String, Replica> furtherNames(Group group) {
+        Replica first = first(group);
+        Map<String, Replica> names = new LinkedHashMap<>();
+        for (Replica replica : group.replicas()) {
+            if (replica.id() != first.id()) {
+                names.put(group.name() + '/' + (names.size() + 2), takes(group, replica) ? replica : first);
+            }
+        }
+        return names;
+    }
+
+    /** Whether the replica can be asked: it lives and takes classic clients. Where none is known to, any may. */
+    static boolean takes(Group group, Replica replica) {
+        return replica.connected()
+                && (replica.classic()
+                        || group.replicas().stream().noneMatch(each -> each.connected() && each.classic()));
+    }
+
+    /** The leader, else one that lives. */
+    static Replica first(Group group) {
+        return group.replicas().stream()
+                .filter(replica -> takes(group, replica) && group.leader().equals(Optional.of(replica.id())))
+                .findFirst()
+                .or(() -> group.replicas().stream()
+                        .filter(replica -> takes(group, replica))
+                        .findFirst())
+                .orElseGet(() -> group.replicas().get(0));
+    }
+
+    private static int permission(Permission permission) {
+        return switch (permission) {
+            case READ -> READ;
+            case WRITE -> WRITE;
+            case READ_WRITE -> READ | WRITE;
+            case NONE, PERMISSION_UNSPECIFIED, UNRECOGNIZED -> 0;
+        };
+    }
+
+    static String address(int id, Replica replica, boolean quoted) {
+        String key = quoted ? "\"" + id + '"' : Integer.toString(id);
+        return key + ':' + Json.quoted(Addresses.text(replica.clientHost(), replica.clientPort()));
+    }
+
+    static String broker(String name, List<String> addresses) {
+        return "{\"brokerAddrs\":{" + String.join(",", addresses) + "},\"brokerName\":" + Json.quoted(name)
+                + ",\"cluster\":" + Json.quoted(CLUSTER) + '}';
+    }
+
+    private static String queue(String broker, int queues, int permission) {
+        return "{\"brokerName\":" + Json.quoted(broker) + ",\"perm\":" + permission + ",\"readQueueNums\":"
+                + ((permission & READ) == 0 ? 0 : queues) + ",\"writeQueueNums\":"
+                + ((permission & WRITE) == 0 ? 0 : queues) + ",\"topicSysFlag\":0}";
+    }
+}

@@ -1,0 +1,61 @@
+package io.argosy.server.remoting;
+
+import io.argosy.proto.v1.EnsureTopicRequest;
+import io.argosy.proto.v1.EnsureTopicResponse;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Status;
+import io.argosy.wire.protocol.ClientMethod;
+import java.time.Duration;
+import java.util.Map;
+
+/**
+ * {@code createTopic} of an application. It sends the same request as {@code mqadmin updateTopic}, but usually has no
+ * operator permissions. Such a caller may create a topic if its first message would create the topic too.
+ */
+final class TopicCreation {
+
+    /** Clients wait for 6 s. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    private static final int READ_WRITE = 6;
+
+    private TopicCreation() {}
+
+    /** Returns a command that runs the operator's command, and falls back if the caller lacks the permission for it. */
+    static ClassicClients.Command orAsProducer(ClassicClients.Command asOperator) {
+        return request -> {
+            long queues = request.numberOr("writeQueueNums", 0);
+            if (queues == (int) queues
+                    && queues == request.numberOr("readQueueNums", 0)
+                    && request.numberOr("perm", READ_WRITE) == READ_WRITE
+                    && request.textOr("attributes", "").isEmpty()) {
+                request.onDenied(why -> request.next(() -> asProducer(request, (int) queues, why)));
+            }
+            asOperator.run(request);
+        };
+    }
+
+    private static void asProducer(Request request, int queues, String denial) {
+        request.onDenied(why -> request.answer(Result.NO_RIGHT, why));
+        request.call(
+                ClientMethod.ENSURE_TOPIC,
+                "",
+                EnsureTopicRequest.newBuilder()
+                        .setTopic(Request.resource(request.text("topic")))
+                        .setQueueCount(queues)
+                        .build(),
+                TIMEOUT,
+                EnsureTopicResponse.parser(),
+                answers -> {
+                    Status status = answers.get(0).getStatus();
+                    if (status.getCode() == Code.OK) {
+                        request.done(Map.of());
+                    } else {
+                        request.answer(
+                                Result.of(status),
+                                status.getMessage() + ". An operator can use 'argosy topic create' or 'argosy topic"
+                                        + " alter'. This client is not an operator: " + denial);
+                    }
+                });
+    }
+}

@@ -1,0 +1,192 @@
+package io.argosy.server.rocketmq;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.Status;
+import io.argosy.server.listener.ClientPort;
+import io.argosy.wire.grpc.FieldLimit;
+import io.argosy.wire.grpc.Rebinding;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.protocol.ClientMethod;
+import io.grpc.BindableService;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerServiceDefinition;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Makes gRPC services out of something that takes calls as bytes. */
+public final class ClientPlane {
+
+    private static final Logger log = LoggerFactory.getLogger(ClientPlane.class);
+
+    private final BiFunction<ClientMethod, ClientHeaders, Admission> admissions;
+    private final Supplier<Namespaces> namespaces;
+    private final InstantSource clock;
+    private final LongSupplier nanoClock;
+
+    /**
+     * @param admissions authenticates the headers of a call, on any thread
+     * @param namespaces that are kept apart, from any thread
+     */
+    public ClientPlane(
+            Function<ClientHeaders, Admission> admissions,
+            Supplier<Namespaces> namespaces,
+            InstantSource clock,
+            LongSupplier nanoClock) {
+        this((method, headers) -> admissions.apply(headers), namespaces, clock, nanoClock);
+    }
+
+    /** For a server whose authentication depends on the method. */
+    public ClientPlane(
+            BiFunction<ClientMethod, ClientHeaders, Admission> admissions,
+            Supplier<Namespaces> namespaces,
+            InstantSource clock,
+            LongSupplier nanoClock) {
+        this.admissions = admissions;
+        this.namespaces = namespaces;
+        this.clock = clock;
+        this.nanoClock = nanoClock;
+    }
+
+    /**
+     * The calls of official clients, for a listener made by {@link io.argosy.server.listener.ClientPort}.
+     *
+     * @param calls as for {@link #service}; all but Telemetry
+     * @param telemetry takes the Telemetry streams
+     */
+    public ServerServiceDefinition official(
+            Consumer<IncomingCall> calls, ServerCallHandler<ByteString, ByteString> telemetry) {
+        return service(
+                new MessagingServiceGrpc.MessagingServiceImplBase() {},
+                calls,
+                Map.of(MessagingServiceGrpc.getTelemetryMethod(), telemetry));
+    }
+
+    /**
+     * Another service whose methods are {@link ClientMethod}s.
+     *
+     * @param calls takes every call, on a network thread; a call without a client id never gets there, unless it is a
+     *     Heartbeat, nor does one that is larger than {@link ClientPort#REQUEST_BYTES_MAX}
+     */
+    public ServerServiceDefinition service(BindableService methods, Consumer<IncomingCall> calls) {
+        return service(methods, calls, Map.of());
+    }
+
+    private ServerServiceDefinition service(
+            BindableService methods,
+            Consumer<IncomingCall> calls,
+            Map<MethodDescriptor<?, ?>, ServerCallHandler<ByteString, ByteString>> conversations) {
+        ServerServiceDefinition service = methods.bindService();
+        Map<MethodDescriptor<?, ?>, ServerCallHandler<ByteString, ByteString>> handlers = new HashMap<>(conversations);
+        for (ClientMethod method : ClientMethod.all()) {
+            if (service.getServiceDescriptor().getMethods().contains(method.descriptor())) {
+                handlers.put(method.descriptor(), (call, headers) -> start(method, calls, call, headers));
+            }
+        }
+        return Rebinding.withRawMethods(service, handlers);
+    }
+
+    private ServerCall.Listener<ByteString> start(
+            ClientMethod method,
+            Consumer<IncomingCall> calls,
+            ServerCall<ByteString, ByteString> call,
+            Metadata metadata) {
+        ClientHeaders headers = ClientHeaders.of(metadata);
+        Admission admission = admissions.apply(method, headers);
+        IncomingCall incoming = new IncomingCall(call, method, headers, admission, CallTime.now(nanoClock), clock);
+        incoming.opened();
+        // Two, so that a second request message, which is an error, is noticed.
+        call.request(2);
+        return new Receiving(incoming, calls);
+    }
+
+    private void dispatch(IncomingCall call, Consumer<IncomingCall> calls, ByteString request) {
+        if (!call.accept(request)) {
+            return;
+        }
+        Optional<Status> idProblem = call.headers().idProblem();
+        if (idProblem.isPresent()
+                && !(call.headers().clientId().isEmpty() && call.method() == ClientMethod.HEARTBEAT)) {
+            call.answer(idProblem.get());
+            return;
+        }
+        if (call.method().hasTooManyFields(request)) {
+            call.refuse(Code.PAYLOAD_TOO_LARGE, FieldLimit.EXCEEDED);
+            return;
+        }
+        try {
+            if (call.nameFully(namespaces.get())) {
+                calls.accept(call);
+            }
+        } catch (RuntimeException e) {
+            log.error(
+                    "call failed method={} clientId={} requestId={}",
+                    call.method(),
+                    call.headers().clientId(),
+                    call.headers().requestId(),
+                    e);
+            call.refuse(Code.INTERNAL_ERROR, "see the server's log");
+        }
+    }
+
+    private final class Receiving extends ServerCall.Listener<ByteString> {
+
+        private final IncomingCall call;
+        private final Consumer<IncomingCall> calls;
+        private ByteString request = ByteString.EMPTY;
+        private int messages;
+
+        Receiving(IncomingCall call, Consumer<IncomingCall> calls) {
+            this.call = call;
+            this.calls = calls;
+        }
+
+        @Override
+        public void onMessage(ByteString message) {
+            messages++;
+            request = call.received(message.size()) ? message : ByteString.EMPTY;
+        }
+
+        @Override
+        public void onHalfClose() {
+            ByteString complete = request;
+            // gRPC keeps this listener until the client has read the answer.
+            request = ByteString.EMPTY;
+            if (messages == 1) {
+                dispatch(call, calls, complete);
+            } else {
+                call.refuse(Code.BAD_REQUEST, messages + " request messages instead of one");
+            }
+        }
+
+        @Override
+        public void onCancel() {
+            call.clientGone();
+            call.over();
+        }
+
+        @Override
+        public void onComplete() {
+            call.over();
+        }
+
+        @Override
+        public void onReady() {
+            call.becameReady();
+        }
+    }
+}

@@ -1,0 +1,489 @@
+package io.argosy.server.rocketmq;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Status;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.listener.ClientPort;
+import io.argosy.server.listener.LargeRequest;
+import io.argosy.server.listener.UnreadResponses;
+import io.argosy.wire.access.Identity;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.protocol.ClientMethod;
+import io.argosy.wire.protocol.NamesInRequests;
+import io.argosy.wire.protocol.NamesInRequests.Named;
+import io.argosy.wire.protocol.Statuses;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * One call of a client, request and answers as bytes. Answers may come from any thread; what comes after the end is
+ * dropped.
+ *
+ * <p>It counts what it takes up of the memory for clients: the request until it is answered, and answers until the
+ * client has read them.
+ */
+public final class IncomingCall implements LargeRequest {
+
+    /** What a call costs beside its request. */
+    private static final int OVERHEAD_BYTES = 512;
+
+    /** The memory of an open stream, which a call is charged for while its request is incomplete. */
+    private static final int STREAM_BYTES = UnreadResponses.STREAM_BYTES;
+
+    /** The time in which a large request must arrive at a server that cannot verify its caller. */
+    private static final Duration UNVERIFIED_LARGE_REQUEST_MAX = Duration.ofSeconds(30);
+
+    /** Answers that are as short as this are not worth counting. */
+    private static final int UNCOUNTED_BYTES_MAX = 4 << 10;
+
+    private final ServerCall<ByteString, ByteString> call;
+    private final ClientMethod method;
+    private final ClientHeaders headers;
+    private final ClientConnection connection;
+    private final Admission admission;
+    private final ByteBudget answers;
+    private final CallTime time;
+    private final int stream;
+    private final InstantSource clock;
+    private ByteString request = ByteString.EMPTY;
+    private String namespace = "";
+    /** Used on the connection's thread only. */
+    private Optional<Runnable> endProbation = Optional.empty();
+
+    // The lock is this call: gRPC wants its methods called one at a time, and the end may race with a cancellation.
+    private List<Runnable> whenCancelled = List.of();
+    private List<Runnable> whenReady = List.of();
+    private List<Runnable> whenRead = List.of();
+    /** Changes only while nothing is taken from it. */
+    private volatile ByteBudget requests;
+
+    private boolean admitted;
+    private boolean begun;
+    private boolean ended;
+    private boolean cancelled;
+    private boolean unread;
+    private boolean over;
+    private long requestBytes;
+    private long answerBytes;
+    private long countedAnswerBytes;
+
+    IncomingCall(
+            ServerCall<ByteString, ByteString> call,
+            ClientMethod method,
+            ClientHeaders headers,
+            Admission admission,
+            CallTime time,
+            InstantSource clock) {
+        this.call = call;
+        this.method = method;
+        this.headers = headers;
+        this.connection = ClientConnection.of(call);
+        this.admission = admission;
+        this.requests = connection.shareOf(
+                connection.limits().requests(), admission.identity().user());
+        this.answers = connection.limits().answers().of(admission.identity().user());
+        this.time = time;
+        this.stream = connection.expect(this);
+        this.clock = clock;
+    }
+
+    public ClientMethod method() {
+        return method;
+    }
+
+    /** Whether the client speaks TLS, with this server or with the one that passed the call on. */
+    public boolean encrypted() {
+        return connection.encrypted() && !headers.plaintext();
+    }
+
+    public ClientHeaders headers() {
+        return headers;
+    }
+
+    /** Returns the caller, as authenticated when the call began. */
+    public Identity identity() {
+        return admission.identity();
+    }
+
+    /** Returns the caller's share of the memory for responses. */
+    public ByteBudget answerMemory() {
+        return answers;
+    }
+
+    public ClientConnection connection() {
+        return connection;
+    }
+
+    /** On this process's monotonic clock. */
+    public long deadlineNanos() {
+        return time.deadlineNanos();
+    }
+
+    /** With full names of topics and consumer groups; messages in it are as they were sent. */
+    public ByteString request() {
+        return request;
+    }
+
+    /** That keeps the client's names apart from others; empty if none does. */
+    public String namespace() {
+        return namespace;
+    }
+
+    /**
+     * Once the request is accepted.
+     *
+     * @return false if it was refused
+     */
+    boolean nameFully(Namespaces namespaces) {
+        Named<ByteString> named = NamesInRequests.in(method, request, headers.namespace(), namespaces);
+        if (named.ofSeveral()) {
+            answer(Named.OF_SEVERAL);
+            return false;
+        }
+        request = named.request();
+        namespace = named.apart();
+        return true;
+    }
+
+    /** Called when the headers have arrived. */
+    void opened() {
+        if (admission.rejection().isEmpty()) {
+            connection.allowDecompression(admission.identity().user());
+        }
+        if (connection.unreadResponses().areTooMany()) {
+            fail(io.grpc.Status.RESOURCE_EXHAUSTED.withDescription("too many responses on this connection are unread"));
+        } else {
+            chargeIncomplete(STREAM_BYTES);
+        }
+    }
+
+    /**
+     * Charges for what has arrived of the request. A call that cannot be charged goes on probation instead of being
+     * rejected, because some rejections must repeat parts of the request.
+     */
+    private void chargeIncomplete(long bytes) {
+        if (endProbation.isEmpty() && (admission.unauthenticated() || !count(bytes))) {
+            endProbation = Optional.of(connection.putOnProbation(stream, ClientPort.UNAUTHENTICATED_REQUEST_MAX));
+        }
+    }
+
+    /** Reserves memory for the request. A large request waits for it until shortly before the client's deadline. */
+    @Override
+    public void announced(int sizeBytes, Runnable letIn) {
+        if (sizeBytes <= ClientPort.UNSOLICITED_BYTES_MAX) {
+            chargeIncomplete((long) STREAM_BYTES + sizeBytes);
+        } else if (admission.rejection().isPresent()) {
+            answer(admission.rejection().get());
+        } else if (sizeBytes > ClientPort.REQUEST_BYTES_MAX) {
+            refuseTooLarge(sizeBytes);
+        } else if (count(0)) {
+            // From here on, the bounded queue accounts for the stream.
+            endProbation.ifPresent(Runnable::run);
+            if (admission.unauthenticated()) {
+                requests = connection.limits().unauthenticatedRequests();
+                endProbation = Optional.of(connection.putOnProbation(stream, UNVERIFIED_LARGE_REQUEST_MAX));
+            }
+            awaitMemory(sizeBytes, letIn);
+        }
+    }
+
+    @Override
+    public void exceeded() {
+        refuse(Code.BAD_REQUEST, "the call has more than one request message");
+    }
+
+    private void awaitMemory(int sizeBytes, Runnable letIn) {
+        Optional<ByteBudget.Waiting> waiting = requests.await(sizeBytes, () -> admitted(sizeBytes, letIn));
+        if (waiting.isEmpty()) {
+            refuseNoMemory();
+        } else if (!isAdmitted()) {
+            onCancel(waiting.get()::giveUp);
+            time.whenShort(() -> {
+                if (waiting.get().giveUp()) {
+                    refuseNoMemory();
+                }
+            });
+        }
+    }
+
+    private void admitted(int sizeBytes, Runnable letIn) {
+        boolean wanted;
+        synchronized (this) {
+            wanted = !ended;
+            admitted = wanted;
+            requestBytes = wanted ? sizeBytes : 0;
+        }
+        if (wanted) {
+            letIn.run();
+        } else {
+            requests.giveBack(sizeBytes);
+        }
+    }
+
+    private synchronized boolean isAdmitted() {
+        return admitted;
+    }
+
+    /**
+     * Charges for a request that was announced with its compressed size, and waits for the end of its call.
+     *
+     * @return false if the call has ended, so that the request must not be kept
+     */
+    boolean received(int sizeBytes) {
+        if (sizeBytes > ClientPort.REQUEST_BYTES_MAX) {
+            refuseTooLarge(sizeBytes);
+        } else if (sizeBytes > ClientPort.UNSOLICITED_BYTES_MAX && !growTo(sizeBytes)) {
+            refuseNoMemory();
+        }
+        return !hasEnded();
+    }
+
+    private synchronized boolean growTo(long bytes) {
+        if (ended || bytes <= requestBytes) {
+            return true;
+        }
+        if (admission.unauthenticated() && requestBytes == 0) {
+            requests = connection.limits().unauthenticatedRequests();
+        }
+        boolean fits = requests.take(bytes - requestBytes);
+        requestBytes = fits ? bytes : requestBytes;
+        admitted |= fits;
+        return fits;
+    }
+
+    /**
+     * The request is complete; called before the call is handled.
+     *
+     * @return false if the call has ended
+     */
+    boolean accept(ByteString bytes) {
+        endProbation.ifPresent(Runnable::run);
+        if (hasEnded()) {
+            return false;
+        }
+        request = bytes;
+        if (bytes.size() > ClientPort.REQUEST_BYTES_MAX) {
+            refuseTooLarge(bytes.size());
+            return false;
+        }
+        if (!count((long) bytes.size() + OVERHEAD_BYTES)) {
+            refuseNoMemory();
+            return false;
+        }
+        return true;
+    }
+
+    private synchronized boolean hasEnded() {
+        return ended;
+    }
+
+    /** Changes the call's charge to the given size; returns false if an increase does not fit or the call has ended. */
+    private boolean count(long bytes) {
+        long more;
+        synchronized (this) {
+            more = bytes - requestBytes;
+            if (ended || (more > 0 && !admitted && !requests.take(more))) {
+                return false;
+            }
+            if (more > 0 && admitted) {
+                requests.takeAnyway(more);
+            }
+            requestBytes = bytes;
+        }
+        if (more < 0) {
+            requests.giveBack(-more); // Outside the lock, because it can admit other calls.
+        }
+        return true;
+    }
+
+    private void refuseTooLarge(int sizeBytes) {
+        refuse(
+                method == ClientMethod.SEND_MESSAGE ? Code.MESSAGE_BODY_TOO_LARGE : Code.PAYLOAD_TOO_LARGE,
+                "the request has " + sizeBytes + " bytes; the maximum is " + ClientPort.BODY_BYTES_MAX
+                        + " for a message body, and for a request " + ClientPort.REQUEST_BYTES_MAX);
+    }
+
+    private void refuseNoMemory() {
+        refuse(Code.TOO_MANY_REQUESTS, "the server's request memory is full and nothing was done, try again");
+    }
+
+    /** One response message. */
+    public synchronized void next(ByteString response) {
+        if (ended) {
+            return;
+        }
+        if (!begun) {
+            begun = true;
+            call.sendHeaders(new Metadata());
+        }
+        call.sendMessage(response);
+        answerBytes += response.size();
+        if (answerBytes > UNCOUNTED_BYTES_MAX) {
+            answers.takeAnyway(answerBytes - countedAnswerBytes);
+            countedAnswerBytes = answerBytes;
+        }
+    }
+
+    /** The end of a call that was answered. */
+    public void complete() {
+        end(io.grpc.Status.OK);
+    }
+
+    /** The answer that consists of a status, in the method's response type, and the end. */
+    public void refuse(Code code, String detail) {
+        answer(Statuses.of(code, detail));
+    }
+
+    /** As {@link #refuse(Code, String)}. */
+    public void answer(Status status) {
+        for (ByteString response : method.refusal(status, request, now())) {
+            next(response);
+        }
+        complete();
+    }
+
+    public Instant now() {
+        return clock.instant();
+    }
+
+    /** A gRPC error; only where the client must reconnect or nothing else can be said. */
+    public void fail(io.grpc.Status status) {
+        end(status);
+    }
+
+    /** Whether another response would leave soon; otherwise it would wait in memory. */
+    public boolean ready() {
+        return call.isReady();
+    }
+
+    /** Runs the action each time responses begin to leave again. */
+    public synchronized void onReady(Runnable action) {
+        whenReady = with(whenReady, action);
+    }
+
+    /** The client is gone or its deadline has passed. */
+    public synchronized boolean cancelled() {
+        return cancelled;
+    }
+
+    /** Runs the action once if the client goes before the end of the call; at once if it has gone. */
+    public void onCancel(Runnable action) {
+        synchronized (this) {
+            if (ended && !cancelled) {
+                return;
+            }
+            if (!cancelled) {
+                whenCancelled = with(whenCancelled, action);
+                return;
+            }
+        }
+        action.run();
+    }
+
+    /** Runs the action once when the client has read all answers, or is gone; at once if that was before. */
+    public void onRead(Runnable action) {
+        synchronized (this) {
+            if (!over) {
+                whenRead = with(whenRead, action);
+                return;
+            }
+        }
+        action.run();
+    }
+
+    private static List<Runnable> with(List<Runnable> actions, Runnable another) {
+        List<Runnable> all = actions.isEmpty() ? new ArrayList<>(1) : actions;
+        all.add(another);
+        return all;
+    }
+
+    private void end(io.grpc.Status status) {
+        long bytes;
+        synchronized (this) {
+            if (ended) {
+                return;
+            }
+            ended = true;
+            whenCancelled = List.of();
+            whenReady = List.of();
+            bytes = requestBytes;
+            if (status.isOk() && !begun) {
+                call.sendHeaders(new Metadata());
+            }
+            if (countedAnswerBytes > 0 && !call.isReady()) {
+                time.whenReadTooSlowly(this::breakOff);
+            }
+            unread = stream != 0; // A remoting connection has no streams, and limits its unread responses itself.
+            if (unread) {
+                connection.unreadResponses().add();
+            }
+            call.close(status, new Metadata());
+            request = ByteString.EMPTY; // This call may stay in memory until the client has read the answer.
+        }
+        requests.giveBack(bytes);
+    }
+
+    void clientGone() {
+        List<Runnable> actions;
+        long bytes;
+        synchronized (this) {
+            if (ended) {
+                return;
+            }
+            ended = true;
+            cancelled = true;
+            actions = whenCancelled;
+            whenCancelled = List.of();
+            whenReady = List.of();
+            bytes = requestBytes;
+        }
+        actions.forEach(Runnable::run);
+        requests.giveBack(bytes);
+    }
+
+    /** Drops the answers that the client has not read. */
+    void breakOff() {
+        connection.reset(stream);
+    }
+
+    /** gRPC has no more to do with it: the client has all answers, or is gone. */
+    void over() {
+        List<Runnable> actions;
+        long bytes;
+        synchronized (this) {
+            over = true;
+            if (unread) {
+                unread = false;
+                connection.unreadResponses().remove();
+            }
+            actions = whenRead;
+            whenRead = List.of();
+            bytes = countedAnswerBytes;
+            countedAnswerBytes = 0;
+        }
+        if (bytes > 0) {
+            answers.giveBack(bytes);
+        }
+        actions.forEach(Runnable::run);
+    }
+
+    void becameReady() {
+        List<Runnable> actions;
+        synchronized (this) {
+            if (whenReady.isEmpty()) {
+                return;
+            }
+            actions = List.copyOf(whenReady);
+        }
+        actions.forEach(Runnable::run);
+    }
+}

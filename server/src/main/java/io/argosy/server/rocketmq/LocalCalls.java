@@ -1,0 +1,195 @@
+package io.argosy.server.rocketmq;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.proto.v2.Broker;
+import io.argosy.proto.v2.ClientType;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.HeartbeatRequest;
+import io.argosy.proto.v2.HeartbeatResponse;
+import io.argosy.proto.v2.MessageQueue;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.NotifyClientTerminationRequest;
+import io.argosy.proto.v2.NotifyClientTerminationResponse;
+import io.argosy.proto.v2.Permission;
+import io.argosy.proto.v2.QueryAssignmentRequest;
+import io.argosy.proto.v2.QueryRouteRequest;
+import io.argosy.proto.v2.QueryRouteResponse;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.Status;
+import io.argosy.server.session.ClientSightings;
+import io.argosy.server.session.SessionGate.Claim;
+import io.argosy.server.session.TelemetryStreams;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.ClientMethod;
+import io.argosy.wire.protocol.Statuses;
+import io.argosy.wire.route.Caller;
+import io.argosy.wire.route.RouteEncoder;
+import java.util.List;
+import java.util.Optional;
+
+/** The methods that any replica and any name server answers alone, with or without a leader (client-plane 2). */
+public final class LocalCalls {
+
+    private final RouteEncoder routes;
+    private final TelemetryStreams telemetry;
+
+    /** @param telemetry hears of clients that come and go */
+    public LocalCalls(RouteEncoder routes, TelemetryStreams telemetry) {
+        this.routes = routes;
+        this.telemetry = telemetry;
+    }
+
+    /** @return false if the method is not one of these; then nothing has happened */
+    public boolean answer(IncomingCall call) {
+        ClientMethod method = call.method();
+        try {
+            if (method == ClientMethod.QUERY_ROUTE) {
+                queryRoute(call);
+            } else if (method == ClientMethod.QUERY_ASSIGNMENT) {
+                queryAssignment(call);
+            } else if (method == ClientMethod.HEARTBEAT) {
+                heartbeat(call);
+            } else if (method == ClientMethod.NOTIFY_CLIENT_TERMINATION) {
+                notifyClientTermination(call);
+            } else {
+                return false;
+            }
+        } catch (InvalidProtocolBufferException e) {
+            call.refuse(Code.BAD_REQUEST, "the request is not a protobuf message: " + e.getMessage());
+        }
+        return true;
+    }
+
+    private void queryRoute(IncomingCall call) throws InvalidProtocolBufferException {
+        QueryRouteRequest request = QueryRouteRequest.parseFrom(call.request());
+        Optional<String> problem = ResourceNames.topicProblem(request.getTopic().getName());
+        if (problem.isPresent()) {
+            call.refuse(Code.ILLEGAL_TOPIC, problem.get());
+            return;
+        }
+        Optional<Status> refusal = telemetry.routeProblem(
+                call.headers(), call.connection(), request.getTopic().getName());
+        if (refusal.isPresent()) {
+            if (call.headers().python() && !call.headers().userAgent().isEmpty()) { // Classic ones have none.
+                call.next(routeBack(request, call.namespace()).toByteString());
+                call.complete();
+            } else {
+                call.answer(refusal.get());
+            }
+            return;
+        }
+        if (hasNoMemory(call)) {
+            return;
+        }
+        routes.whenFresh(request.getTopic(), () -> {
+            call.next(routes.queryRoute(request.getTopic(), call.namespace(), caller(call))
+                    .toByteString());
+            call.complete();
+        });
+    }
+
+    /**
+     * For a client that may not know where the topic is. One in Python tells its application only that there is no
+     * route, and not why. So it gets one that leads to where it has asked: what it does there is refused with the
+     * reason.
+     */
+    private static QueryRouteResponse routeBack(QueryRouteRequest request, String namespace) {
+        Resource topic = request.getTopic();
+        return QueryRouteResponse.newBuilder()
+                .setStatus(Statuses.OK)
+                .addMessageQueues(MessageQueue.newBuilder()
+                        .setTopic(topic.toBuilder().setName(Namespaces.strip(namespace, topic.getName())))
+                        .setPermission(Permission.READ_WRITE)
+                        .setBroker(Broker.newBuilder().setName("refused").setEndpoints(request.getEndpoints()))
+                        .addAllAcceptMessageTypes(List.of(
+                                MessageType.NORMAL, MessageType.FIFO, MessageType.DELAY, MessageType.TRANSACTION)))
+                .build();
+    }
+
+    private void queryAssignment(IncomingCall call) throws InvalidProtocolBufferException {
+        QueryAssignmentRequest request = QueryAssignmentRequest.parseFrom(call.request());
+        Optional<String> topicProblem =
+                ResourceNames.topicProblem(request.getTopic().getName());
+        Optional<String> groupProblem =
+                ResourceNames.groupProblem(request.getGroup().getName());
+        if (topicProblem.isPresent()) {
+            call.refuse(Code.ILLEGAL_TOPIC, topicProblem.get());
+        } else if (groupProblem.isPresent()) {
+            call.refuse(Code.ILLEGAL_CONSUMER_GROUP, groupProblem.get());
+        } else if (!mayNot(
+                        call,
+                        new Claim(
+                                request.getGroup().getName(),
+                                List.of(request.getTopic().getName()),
+                                List.of()))
+                && !hasNoMemory(call)) {
+            routes.whenFresh(request.getTopic(), () -> {
+                call.next(routes.queryAssignment(request.getTopic(), call.namespace(), caller(call))
+                        .toByteString());
+                call.complete();
+            });
+        }
+    }
+
+    /** A topic with thousands of queues has a long answer. */
+    private static boolean hasNoMemory(IncomingCall call) {
+        if (!call.answerMemory().isFull()) {
+            return false;
+        }
+        call.refuse(Code.TOO_MANY_REQUESTS, "unread responses fill the server's response memory, try again");
+        return true;
+    }
+
+    private void heartbeat(IncomingCall call) throws InvalidProtocolBufferException {
+        HeartbeatRequest request = HeartbeatRequest.parseFrom(call.request());
+        ClientType type = request.getClientType();
+        String group = request.getGroup().getName();
+        boolean consumer = type != ClientType.PRODUCER && type != ClientType.CLIENT_TYPE_UNSPECIFIED;
+        if (!ClientSightings.served(type)) {
+            call.refuse(Code.UNRECOGNIZED_CLIENT_TYPE, "this server has no clients of type " + type);
+            return;
+        }
+        Optional<String> groupProblem = consumer ? ResourceNames.groupProblem(group) : Optional.empty();
+        if (groupProblem.isPresent()) {
+            call.refuse(Code.ILLEGAL_CONSUMER_GROUP, groupProblem.get());
+            return;
+        }
+        // Go sends one heartbeat without any header while it recovers a stream.
+        if (!call.headers().clientId().isEmpty()) {
+            if (mayNot(call, Claim.ofGroup(consumer ? group : ""))) {
+                return;
+            }
+            telemetry.seen(call.headers(), type, consumer ? group : "");
+        }
+        call.next(HeartbeatResponse.newBuilder().setStatus(Statuses.OK).build().toByteString());
+        call.complete();
+    }
+
+    private void notifyClientTermination(IncomingCall call) throws InvalidProtocolBufferException {
+        NotifyClientTerminationRequest request = NotifyClientTerminationRequest.parseFrom(call.request());
+        String group = request.getGroup().getName();
+        if (mayNot(call, Claim.ofGroup(ResourceNames.groupProblem(group).isEmpty() ? group : ""))) {
+            return;
+        }
+        telemetry.gone(call.headers());
+        call.next(NotifyClientTerminationResponse.newBuilder()
+                .setStatus(Statuses.OK)
+                .build()
+                .toByteString());
+        call.complete();
+    }
+
+    /** Refuses a client that lacks a right for what it says it does. */
+    private boolean mayNot(IncomingCall call, Claim claim) {
+        Optional<Status> problem = telemetry.problem(call.headers(), call.connection(), claim);
+        problem.ifPresent(call::answer);
+        return problem.isPresent();
+    }
+
+    private static Caller caller(IncomingCall call) {
+        return call.headers().argosy()
+                ? Caller.ARGOSY
+                : Caller.of(call.headers().language(), call.headers().node(), call.encrypted());
+    }
+}

@@ -1,0 +1,47 @@
+package io.argosy.server.session;
+
+import io.argosy.wire.protocol.ClientHeaders;
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import java.net.InetSocketAddress;
+
+/**
+ * What a client is, for operators. What is not known is empty.
+ *
+ * @param language as the client names it, such as JAVA or GO
+ * @param version of its library; the one of this project begins with its name
+ * @param address where its connection comes from, which may be a proxy
+ * @param namespace as the client calls it
+ */
+public record ClientProgram(String language, String version, String address, String namespace) {
+
+    public static final ClientProgram UNKNOWN = new ClientProgram("", "", "", "");
+
+    /** A client may say anything, and servers keep it. */
+    private static final int CHARACTERS_MAX = 100;
+
+    /** @param connection attributes of the call */
+    static ClientProgram of(ClientHeaders headers, Attributes connection, String namespace) {
+        String version = headers.argosy() ? headers.userAgent().split(" ", 2)[0] : headers.clientVersion();
+        String address =
+                !headers.passedOn() && connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress from
+                        ? text(from)
+                        : "";
+        return new ClientProgram(
+                headers.node() ? "NODEJS" : brief(headers.language()), brief(version), address, brief(namespace));
+    }
+
+    /** Returns whether this is the Argosy Java client. */
+    public boolean isArgosy() {
+        return version.startsWith("argosy-client/");
+    }
+
+    private static String text(InetSocketAddress address) {
+        String host = address.getAddress().getHostAddress();
+        return (host.contains(":") ? "[" + host + "]" : host) + ":" + address.getPort();
+    }
+
+    private static String brief(String text) {
+        return text.length() <= CHARACTERS_MAX ? text : text.substring(0, CHARACTERS_MAX);
+    }
+}

@@ -1,0 +1,135 @@
+package io.argosy.server.listener;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.server.listener.ByteBudget.Waiting;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class ByteBudgetTest {
+
+    private static final int SMALL = ByteBudget.SMALL_BYTES_MAX;
+    private static final int LARGE = SMALL + 1;
+
+    @Test
+    void largeOnesLeaveAQuarterToSmallOnes() {
+        ByteBudget budget = new ByteBudget(8 * LARGE, 10);
+
+        int large = 0;
+        while (budget.take(LARGE)) {
+            large++;
+        }
+        int small = 0;
+        while (budget.take(SMALL)) {
+            small++;
+        }
+
+        assertThat(large).isEqualTo(6);
+        assertThat(small).isEqualTo(2);
+        assertThat(budget.taken()).isLessThanOrEqualTo(budget.max());
+    }
+
+    @Test
+    void whatIsLargerThanAllOfItComesAlone() {
+        ByteBudget budget = new ByteBudget(1000, 10);
+
+        assertThat(budget.take(5000)).isTrue();
+        assertThat(budget.take(1)).isFalse();
+        budget.giveBack(5000);
+        assertThat(budget.take(1)).isTrue();
+        assertThat(budget.take(5000)).isFalse();
+    }
+
+    @Test
+    void whoWaitsGetsRoomInOrderAndSmallOnesPassThoseThatDoNotFit() {
+        ByteBudget budget = new ByteBudget(1000, 10);
+        List<String> admitted = new ArrayList<>();
+        budget.takeAnyway(1000);
+
+        budget.await(600, () -> admitted.add("600"));
+        budget.await(300, () -> admitted.add("300"));
+        budget.await(200, () -> admitted.add("200"));
+        assertThat(admitted).isEmpty();
+
+        budget.giveBack(500);
+        assertThat(admitted).containsExactly("300", "200");
+        budget.giveBack(500);
+        assertThat(admitted).containsExactly("300", "200");
+        budget.giveBack(300);
+        assertThat(admitted).containsExactly("300", "200", "600");
+        assertThat(budget.taken()).isEqualTo(800);
+    }
+
+    @Test
+    void whoGivesUpTakesNothing() {
+        ByteBudget budget = new ByteBudget(1000, 10);
+        List<String> admitted = new ArrayList<>();
+        budget.takeAnyway(1000);
+        Waiting first = budget.await(1000, () -> admitted.add("first")).orElseThrow();
+        Waiting second = budget.await(1000, () -> admitted.add("second")).orElseThrow();
+
+        assertThat(first.giveUp()).isTrue();
+        budget.giveBack(1000);
+
+        assertThat(admitted).containsExactly("second");
+        assertThat(second.giveUp()).isFalse();
+        assertThat(budget.taken()).isEqualTo(1000);
+    }
+
+    @Test
+    void onlySoManyMayWait() {
+        ByteBudget budget = new ByteBudget(1000, 2);
+        budget.takeAnyway(1000);
+
+        assertThat(budget.await(1, () -> {})).isPresent();
+        assertThat(budget.await(1, () -> {})).isPresent();
+        assertThat(budget.await(1, () -> {})).isEmpty();
+    }
+
+    @Test
+    void aShareHoldsNoMoreThanRemainsFreeButStillTakesSmallReservations() {
+        ByteBudget budget = new ByteBudget(100L * LARGE, 10);
+
+        assertThat(fill(budget.of("a"), LARGE)).isEqualTo(50);
+        budget.of("b").takeAnyway(20L * LARGE);
+
+        assertThat(budget.of("a").take(LARGE)).isFalse();
+        assertThat(budget.of("a").take(100)).isTrue();
+    }
+
+    @Test
+    void smallReservationsOfOneCallerLeaveSpaceForOthers() {
+        ByteBudget budget = new ByteBudget(1600, 10);
+
+        assertThat(fill(budget.of("a"), 1)).isEqualTo(900);
+        assertThat(fill(budget.of("b"), 1)).isEqualTo(550);
+        assertThat(budget.of("a").isFull()).isTrue();
+        assertThat(budget.of("c").isFull()).isFalse();
+
+        budget.of("a").giveBack(900);
+        assertThat(budget.of("b").take(1)).isTrue();
+    }
+
+    @Test
+    void aShareLeavesPlacesInTheQueueToOthers() {
+        ByteBudget budget = new ByteBudget(1000, 4);
+        budget.takeAnyway(1000);
+
+        assertThat(budget.of("a").await(1, () -> {})).isPresent();
+        ByteBudget.Waiting second = budget.of("a").await(1, () -> {}).orElseThrow();
+        assertThat(budget.of("a").await(1, () -> {})).isEmpty();
+        assertThat(budget.of("b").await(1, () -> {})).isPresent();
+
+        second.giveUp();
+        assertThat(budget.of("a").await(1, () -> {})).isPresent();
+    }
+
+    private static int fill(ByteBudget share, long bytes) {
+        int taken = 0;
+        while (share.take(bytes)) {
+            taken++;
+        }
+        return taken;
+    }
+}

@@ -1,0 +1,121 @@
+package io.argosy.server.listener;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.StringValue;
+import io.argosy.wire.grpc.PeerEndpoints;
+import io.argosy.wire.tls.SelfSignedCertificate;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Context;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Server;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.protobuf.ProtoUtils;
+import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
+import java.lang.reflect.Field;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class PeerEndpointsTest {
+
+    private static final MethodDescriptor<StringValue, StringValue> ECHO =
+            MethodDescriptor.<StringValue, StringValue>newBuilder()
+                    .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
+                    .setFullMethodName("test.Echo/echo")
+                    .setRequestMarshaller(ProtoUtils.marshaller(StringValue.getDefaultInstance()))
+                    .setResponseMarshaller(ProtoUtils.marshaller(StringValue.getDefaultInstance()))
+                    .build();
+
+    /** The first forwarded call opens a stream to the leader, and later calls use it too. */
+    @Test
+    void aCallOutlivesTheOneThatWasServedWhenItBegan() throws Exception {
+        Server server = PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20)
+                .addService(ServerServiceDefinition.builder("test.Echo")
+                        .addMethod(ECHO, ServerCalls.asyncBidiStreamingCall(PeerEndpointsTest::echo))
+                        .build())
+                .build()
+                .start();
+        ManagedChannel channel = PeerEndpoints.channel(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort()), 1 << 20)
+                .build();
+        try {
+            Answer answer = new Answer();
+            Context.CancellableContext served = Context.current().withCancellation();
+            ClientCall<StringValue, StringValue> call = served.call(() -> channel.newCall(ECHO, CallOptions.DEFAULT));
+            served.run(() -> call.start(answer, new Metadata()));
+            served.cancel(null);
+
+            call.request(1);
+            call.sendMessage(StringValue.of("still here"));
+
+            assertThat(answer.first.get(60, TimeUnit.SECONDS).getValue()).isEqualTo("still here");
+            call.cancel("done", null);
+        } finally {
+            channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
+            server.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
+        }
+    }
+
+    /** Channels take 10 s at least. Without margin a client whose clock runs faster than the server's is cut off. */
+    @Test
+    void everyListenerPermitsPingsTwiceAsOftenAsOurClientsSendThem() throws Exception {
+        InetSocketAddress anywhere = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+        ServerTls tls = ServerTls.of(SelfSignedCertificate.create("test", Instant.now(), new SecureRandom()));
+
+        assertThat(permittedPingSeconds(PeerEndpoints.listener(anywhere, 1 << 20)))
+                .isEqualTo(5);
+        assertThat(permittedPingSeconds(ClientPort.builder(anywhere, tls, ClientLimits.ofProcess(1 << 10))))
+                .isEqualTo(5);
+    }
+
+    /** Read from the field: the builder has no getter, and gRPC's own client can't ping that often. */
+    private static long permittedPingSeconds(NettyServerBuilder listener) throws ReflectiveOperationException {
+        Field permitted = NettyServerBuilder.class.getDeclaredField("permitKeepAliveTimeInNanos");
+        permitted.setAccessible(true);
+        return TimeUnit.NANOSECONDS.toSeconds(permitted.getLong(listener));
+    }
+
+    private static StreamObserver<StringValue> echo(StreamObserver<StringValue> answers) {
+        return new StreamObserver<>() {
+            @Override
+            public void onNext(StringValue value) {
+                answers.onNext(value);
+            }
+
+            @Override
+            public void onError(Throwable failure) {
+                // The call was cancelled.
+            }
+
+            @Override
+            public void onCompleted() {
+                answers.onCompleted();
+            }
+        };
+    }
+
+    private static final class Answer extends ClientCall.Listener<StringValue> {
+        final CompletableFuture<StringValue> first = new CompletableFuture<>();
+
+        @Override
+        public void onMessage(StringValue message) {
+            first.complete(message);
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            first.completeExceptionally(status.asRuntimeException());
+        }
+    }
+}

@@ -1,0 +1,382 @@
+package io.argosy.server.listener;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.proto.v1.DescribeStoreRequest;
+import io.argosy.proto.v1.DescribeStoreResponse;
+import io.argosy.proto.v1.RaftPeerGrpc;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.auth.PeerAuthenticator;
+import io.argosy.wire.auth.PeerCredentials;
+import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.PeerEndpoints;
+import io.argosy.wire.tls.Encryption;
+import io.argosy.wire.tls.PeerTls;
+import io.argosy.wire.tls.SelfSignedCertificate;
+import io.grpc.ConnectivityState;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSsl;
+import io.grpc.netty.shaded.io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import javax.net.ssl.SNIServerName;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSession;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.StandardConstants;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Servers and callers with one secret, with two while it is being changed, and strangers. */
+@Timeout(60)
+class PeerTlsTest {
+
+    private static final SecureRandom RANDOM = new SecureRandom();
+    private static final String OLD = "the secret of before, long enough";
+    private static final String NEW = "the secret of tomorrow, long enough";
+
+    private static final Context.Key<SSLSession> SESSION = Context.key("session");
+
+    @TempDir
+    private Path folder;
+
+    private final List<Server> servers = new ArrayList<>();
+    private final List<ManagedChannel> channels = new ArrayList<>();
+    private int files;
+
+    @AfterEach
+    void close() {
+        channels.forEach(ManagedChannel::shutdownNow);
+        servers.forEach(Server::shutdownNow);
+    }
+
+    /** A process of a cluster, with a secret file. */
+    private final class Member {
+        final Path file = folder.resolve("secret-" + files++);
+        final ClusterSecret secret;
+        final PeerCredentials credentials;
+        final PeerProver prover;
+
+        Member(String... secrets) throws IOException {
+            write(secrets);
+            secret = ClusterSecret.load(file);
+            credentials = PeerCredentials.of(secret, RANDOM);
+            prover = new PeerProver(credentials, "g1/2", RANDOM, Duration.ofSeconds(20));
+        }
+
+        private void write(String... secrets) throws IOException {
+            Files.writeString(file, String.join("\n---\n", secrets) + "\n");
+        }
+
+        void learn(String... secrets) throws IOException {
+            write(secrets);
+            secret.look();
+        }
+
+        int listen() throws IOException {
+            NettyServerBuilder builder =
+                    PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
+            new PeerAuthenticator(credentials, RANDOM, System::nanoTime).guard(builder);
+            return start(builder.addService(new Tell()).intercept(new Sessions()));
+        }
+
+        ManagedChannel connect(int port) {
+            ManagedChannel channel =
+                    prover.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1 << 20);
+            channels.add(channel);
+            prover.prove(channel).join();
+            return channel;
+        }
+
+        String ask(int port) {
+            return PeerTlsTest.ask(connect(port));
+        }
+    }
+
+    /** Tells how the call came. */
+    private static final class Tell extends RaftPeerGrpc.RaftPeerImplBase {
+        @Override
+        public void describeStore(DescribeStoreRequest request, StreamObserver<DescribeStoreResponse> answer) {
+            SSLSession session = SESSION.get();
+            answer.onNext(DescribeStoreResponse.newBuilder()
+                    .setGroupName(session.getProtocol() + " " + session.getCipherSuite())
+                    .build());
+            answer.onCompleted();
+        }
+    }
+
+    private static final class Sessions implements ServerInterceptor {
+        @Override
+        public <Q, A> ServerCall.Listener<Q> interceptCall(
+                ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+            return Contexts.interceptCall(
+                    Context.current().withValue(SESSION, call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)),
+                    call,
+                    headers,
+                    next);
+        }
+    }
+
+    private int start(NettyServerBuilder listener) throws IOException {
+        Server server = listener.build().start();
+        servers.add(server);
+        return server.getPort();
+    }
+
+    private static String ask(ManagedChannel channel) {
+        return RaftPeerGrpc.newBlockingStub(channel)
+                .describeStore(DescribeStoreRequest.getDefaultInstance())
+                .getGroupName();
+    }
+
+    private static Status.Code codeOf(Throwable failure) {
+        return Status.fromThrowable(failure.getCause() == null ? failure : failure.getCause())
+                .getCode();
+    }
+
+    private static Socket stranger(int port) throws IOException {
+        return new Socket(InetAddress.getLoopbackAddress(), port);
+    }
+
+    @Test
+    void serversSpeakTlsWithAFastCipher() throws IOException {
+        assertThat(new Member(OLD).ask(new Member(OLD).listen())).startsWith("TLSv1.3 TLS_AES_");
+        assertThat(OpenSsl.isAvailable()).as("BoringSSL").isTrue();
+    }
+
+    @Test
+    void otherSecretIsRefusedInTheHandshake() throws IOException {
+        Member server = new Member(OLD);
+        List<String> refused = new CopyOnWriteArrayList<>();
+        server.credentials.onRefusal((address, reason) -> refused.add(address + " " + reason));
+        int port = server.listen();
+        Member other = new Member(NEW);
+
+        assertThatThrownBy(() -> other.ask(port))
+                .satisfies(failure -> assertThat(codeOf(failure)).isEqualTo(Status.Code.UNAUTHENTICATED))
+                .hasMessageContaining("the cluster secrets of the two sides differ");
+        await().untilAsserted(() -> assertThat(refused)
+                .as("told to operators")
+                .isNotEmpty()
+                .allMatch(told -> told.startsWith("127.0.0.1:") && told.contains("the TLS handshake failed")));
+    }
+
+    @Test
+    void oneSecretInCommonIsEnoughInBothDirections() throws IOException {
+        Member before = new Member(OLD);
+        Member between = new Member(OLD, NEW);
+        Member after = new Member(NEW);
+
+        assertThat(before.ask(between.listen())).startsWith("TLS");
+        assertThat(after.ask(between.listen())).startsWith("TLS");
+        assertThat(between.ask(before.listen())).startsWith("TLS");
+        assertThat(between.ask(after.listen())).startsWith("TLS");
+        assertThat(between.ask(new Member(NEW, OLD).listen())).startsWith("TLS");
+    }
+
+    /** Each process learns of the new secret at another time, and forgets the old one at another time. */
+    @Test
+    void openConnectionLivesThroughAChangeOfTheSecret() throws Exception {
+        Member server = new Member(OLD);
+        Member caller = new Member(OLD);
+        ManagedChannel open = caller.connect(server.listen());
+        CountDownLatch lost = new CountDownLatch(1);
+        open.notifyWhenStateChanged(ConnectivityState.READY, lost::countDown);
+
+        caller.learn(OLD, NEW);
+        caller.prover.prove(open).join(); // Comes after the proof that the change has begun.
+        server.learn(OLD, NEW);
+        server.learn(NEW);
+        caller.learn(NEW);
+        caller.prover.prove(open).join();
+
+        assertThat(ask(open)).startsWith("TLS");
+        assertThat(lost.getCount()).as("it is still the same connection").isEqualTo(1);
+    }
+
+    @Test
+    void connectionThatKnowsOnlyTheOldSecretEndsWithIt() throws Exception {
+        Member server = new Member(OLD, NEW);
+        int port = server.listen();
+        Member late = new Member(OLD);
+        ManagedChannel open = late.connect(port);
+        CountDownLatch lost = new CountDownLatch(1);
+        open.notifyWhenStateChanged(ConnectivityState.READY, lost::countDown);
+
+        server.learn(NEW);
+
+        lost.await();
+        assertThatThrownBy(() -> late.ask(port))
+                .satisfies(failure -> assertThat(codeOf(failure)).isEqualTo(Status.Code.UNAUTHENTICATED));
+    }
+
+    @Test
+    void damagedSecretFileChangesNothing() throws IOException {
+        Member server = new Member(OLD);
+        int port = server.listen();
+
+        server.learn("short");
+        assertThat(new Member(OLD).ask(port)).startsWith("TLS");
+        server.learn(OLD, NEW, "a third secret, long enough");
+        assertThat(new Member(OLD).ask(port)).startsWith("TLS");
+        Files.delete(server.file);
+        server.secret.look();
+
+        assertThat(new Member(OLD).ask(port)).startsWith("TLS");
+    }
+
+    @Test
+    void callersWithoutTlsAreRefusedAndHearWhy() throws IOException {
+        int port = new Member(OLD).listen();
+        ManagedChannel plaintext = PeerEndpoints.channel(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1 << 20)
+                .build();
+        channels.add(plaintext);
+
+        assertThatThrownBy(() -> ask(plaintext)).hasMessageContaining("this port takes TLS only");
+    }
+
+    @Test
+    void strangersThatSayNothingGiveWayToMembers() throws IOException {
+        Member server = new Member(OLD);
+        int port = server.listen();
+        List<Socket> silent = new ArrayList<>();
+        try {
+            // Several threads take connections, so the first one may be counted after some others. Twice the 200
+            // places makes up for that.
+            for (int i = 0; i <= 400; i++) {
+                silent.add(stranger(port));
+            }
+
+            assertThat(silent.get(0).getInputStream().read())
+                    .as("the first one is ended")
+                    .isEqualTo(-1);
+            assertThat(new Member(OLD).ask(port)).startsWith("TLS");
+        } finally {
+            for (Socket each : silent) {
+                each.close();
+            }
+        }
+    }
+
+    /** The begin of a handshake that never ends; a record holds 16 KiB at most. */
+    @Test
+    void strangerCannotFillTheMemory() throws IOException {
+        int port = new Member(OLD).listen();
+        try (Socket socket = stranger(port)) {
+            byte[] piece = new byte[5 + 1024];
+            piece[0] = 0x16;
+            piece[1] = 3;
+            piece[2] = 3;
+            piece[3] = 4;
+            piece[5] = 1; // A greeting of the client that is 16 MiB long.
+            piece[6] = (byte) 0xff;
+            assertThatThrownBy(() -> {
+                        for (int i = 0; i < 10_000; i++) {
+                            socket.getOutputStream().write(piece);
+                        }
+                    })
+                    .isInstanceOf(IOException.class);
+        }
+    }
+
+    /** The RocketMQ Go client sends the address list of a broker group as the server name. */
+    @Test
+    void theClientPortAcceptsAServerNameThatIsNotAHostName() throws Exception {
+        PeerTls group = new Member(OLD).credentials.tls();
+        int port = start(clientPort(0, ServerTls.of(Encryption.DEFAULT, group, "broker", Instant.now(), RANDOM)));
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), RANDOM);
+        try (SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port)) {
+            byte[] name = "127.0.0.1:10911;127.0.0.1:10921".getBytes(StandardCharsets.US_ASCII);
+            SSLParameters parameters = socket.getSSLParameters();
+            parameters.setServerNames(List.of(new SNIServerName(StandardConstants.SNI_HOST_NAME, name) {}));
+            parameters.setApplicationProtocols(new String[] {"h2"});
+            socket.setSSLParameters(parameters);
+            socket.setSoTimeout(60_000);
+
+            socket.startHandshake();
+
+            assertThat(socket.getApplicationProtocol()).isEqualTo("h2");
+        }
+    }
+
+    private static NettyServerBuilder clientPort(int port, ServerTls tls) {
+        return ClientPort.builder(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), port), tls, ClientLimits.ofProcess(1))
+                .addService(new Tell())
+                .intercept(new Sessions());
+    }
+
+    /** As a call that belongs to another broker group. */
+    private String passOn(Member caller, int port) {
+        NettyChannelBuilder builder =
+                PeerEndpoints.channel(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1 << 20);
+        caller.credentials.tls().onClientPort(builder);
+        ManagedChannel channel = builder.build();
+        channels.add(channel);
+        return ask(channel);
+    }
+
+    @Test
+    void otherBrokerGroupIsCheckedOnceItHasShownItsMark() throws Exception {
+        Member caller = new Member(OLD);
+        PeerTls group = new Member(OLD).credentials.tls();
+        int port = start(clientPort(0, ServerTls.of(Encryption.DEFAULT, group, "broker", Instant.now(), RANDOM)));
+        assertThat(passOn(caller, port)).startsWith("TLS");
+
+        Server genuine = servers.get(servers.size() - 1);
+        genuine.shutdownNow();
+        genuine.awaitTermination();
+        start(clientPort(port, ServerTls.of(SelfSignedCertificate.create("impostor", Instant.now(), RANDOM))));
+
+        assertThatThrownBy(() -> passOn(caller, port))
+                .satisfies(failure -> assertThat(codeOf(failure))
+                        .as("other replicas are tried")
+                        .isEqualTo(Status.Code.UNAVAILABLE))
+                .hasMessageContaining("belongs to this cluster, and does not now");
+        assertThat(passOn(new Member(OLD), port))
+                .as("it could be of the release before, which shows no mark there")
+                .startsWith("TLS");
+    }
+
+    @Test
+    void portForClientsIsNotTakenForOneOfServers() throws Exception {
+        ServerTls tls = ServerTls.of(SelfSignedCertificate.create("test", Instant.now(), RANDOM));
+        int port = start(ClientPort.builder(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, ClientLimits.ofProcess(1)));
+        Member caller = new Member(OLD);
+
+        assertThatThrownBy(() -> caller.ask(port))
+                .satisfies(failure -> assertThat(codeOf(failure)).isEqualTo(Status.Code.UNIMPLEMENTED));
+    }
+}

@@ -1,0 +1,90 @@
+package io.argosy.server.remoting;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+final class FrameWriterTest {
+
+    private int flushes;
+    private final List<Integer> written = new ArrayList<>();
+    private ByteString expected = ByteString.EMPTY;
+
+    private final EmbeddedChannel channel = new EmbeddedChannel(
+            new ChannelOutboundHandlerAdapter() {
+                @Override
+                public void flush(ChannelHandlerContext context) {
+                    flushes++;
+                    context.flush();
+                }
+            },
+            new ChannelInboundHandlerAdapter());
+    private final FrameWriter writer = new FrameWriter(channel.pipeline().lastContext());
+
+    @AfterEach
+    void close() {
+        channel.finishAndReleaseAll();
+    }
+
+    @Test
+    void theFramesOfOneTurnAreFlushedOnce() {
+        for (int opaque = 0; opaque < 1000; opaque++) {
+            write(opaque, opaque % 3);
+        }
+        assertThat(written).isEmpty();
+
+        channel.runPendingTasks();
+
+        assertThat(flushes).isEqualTo(1);
+        assertThat(written).hasSize(1000).isSorted();
+        assertThat(received()).isEqualTo(expected);
+    }
+
+    @Test
+    void aLargeFrameKeepsItsPlaceAndDoesNotWaitForTheEndOfTheTurn() {
+        write(1, 10);
+        write(2, FrameWriter.BUFFER_BYTES);
+        assertThat(written).containsExactly(1, 2);
+
+        write(3, 10);
+        channel.runPendingTasks();
+
+        assertThat(written).containsExactly(1, 2, 3);
+        assertThat(received()).isEqualTo(expected);
+    }
+
+    @Test
+    void framesForAClosedConnectionCountAsWritten() {
+        var unused = channel.close();
+
+        write(1, 10);
+        channel.runPendingTasks();
+
+        assertThat(written).containsExactly(1);
+    }
+
+    private void write(int opaque, int bodyBytes) {
+        Frame frame = Frame.request(1, opaque, false, Map.of(), ByteString.copyFromUtf8("b".repeat(bodyBytes)));
+        expected = expected.concat(ByteString.copyFrom(frame.encodeHead())).concat(frame.body());
+        writer.write(frame, () -> written.add(opaque));
+    }
+
+    private ByteString received() {
+        ByteString all = ByteString.EMPTY;
+        for (ByteBuf buffer = channel.readOutbound(); buffer != null; buffer = channel.readOutbound()) {
+            all = all.concat(ByteString.copyFrom(buffer.nioBuffer()));
+            buffer.release();
+        }
+        return all;
+    }
+}

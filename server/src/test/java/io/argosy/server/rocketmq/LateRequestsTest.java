@@ -1,0 +1,256 @@
+package io.argosy.server.rocketmq;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v2.Code;
+import io.argosy.server.listener.ClientLimits;
+import io.argosy.server.listener.ClientPort;
+import io.argosy.server.listener.ServerTls;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.tls.SelfSignedCertificate;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Calls that are over before all of their request has arrived: the other calls of the connection go on. */
+final class LateRequestsTest {
+
+    private static final int BUDGET_BYTES = 8 << 20;
+    private static final int FRAME_BYTES = 16_384;
+
+    /** Frames of so many calls are more than the window of a connection. */
+    private static final int MANY_CALLS = 600;
+
+    private final ClientLimits limits = ClientLimits.of(BUDGET_BYTES, BUDGET_BYTES, 100);
+    private Server server;
+    private Connection client;
+
+    @BeforeEach
+    void start() throws Exception {
+        ServerTls tls = ServerTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
+        server = ClientPort.builder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, limits)
+                .addService(new ClientPlane(
+                                headers -> Admission.OPEN,
+                                () -> Namespaces.NONE,
+                                InstantSource.system(),
+                                System::nanoTime)
+                        .official(
+                                call -> call.refuse(Code.OK, "done"),
+                                (call, headers) -> new ServerCall.Listener<ByteString>() {}))
+                .build()
+                .start();
+        client = new Connection(server.getPort());
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        client.socket.close();
+        assertThat(server.shutdownNow().awaitTermination(60, TimeUnit.SECONDS)).isTrue();
+    }
+
+    @Test
+    void requestThatComesAfterTheEndOfItsCallEndsNoOtherCall() throws Exception {
+        int late = client.beginThatEndsBeforeItsRequest();
+
+        client.data(late, Connection.END_OF_STREAM, message(0));
+
+        client.assertCallsAreAnswered();
+    }
+
+    @Test
+    void paddingAndTrailersOfCallsThatAreOverEndNoOtherCall() throws Exception {
+        int padded = client.beginThatEndsBeforeItsRequest();
+        int onlyPadding = client.beginThatEndsBeforeItsRequest();
+        int empty = client.beginThatEndsBeforeItsRequest();
+        int trailed = client.beginThatEndsBeforeItsRequest();
+
+        client.padded(padded, message(10), 200);
+        client.padded(onlyPadding, new byte[0], 200);
+        client.data(empty, Connection.END_OF_STREAM, new byte[0]);
+        client.headers(trailed, Connection.END_OF_STREAM, "1S");
+
+        client.assertCallsAreAnswered();
+    }
+
+    @Test
+    void connectionDoesNotRunShortAfterManyLateRequests() throws Exception {
+        for (int i = 0; i < MANY_CALLS; i++) {
+            int late = client.beginThatEndsBeforeItsRequest();
+            client.data(late, 0, message(FRAME_BYTES - 5));
+            client.data(late, Connection.END_OF_STREAM, new byte[FRAME_BYTES]);
+        }
+
+        client.assertCallsAreAnswered();
+        assertThat(limits.requests().taken()).isZero();
+        assertThat(client.windowBytes).isGreaterThan(BUDGET_BYTES / 4);
+    }
+
+    @Test
+    void restOfLargeRequestsThatWereRefusedEndsNoOtherCall() throws Exception {
+        limits.requests().takeAnyway(BUDGET_BYTES * 3 / 4);
+        for (int i = 0; i < MANY_CALLS; i++) {
+            int large = client.begin("400m");
+            client.data(large, 0, beginningOfMessage(1 << 20));
+            client.awaitEndOf(large);
+            client.data(large, 0, new byte[FRAME_BYTES]);
+        }
+
+        client.assertCallsAreAnswered();
+        assertThat(limits.requests().taken()).isEqualTo(BUDGET_BYTES * 3 / 4);
+        assertThat(client.windowBytes).isGreaterThan(BUDGET_BYTES / 4);
+    }
+
+    private static byte[] message(int bytes) {
+        byte[] message = new byte[5 + bytes];
+        message[3] = (byte) (bytes >> 8);
+        message[4] = (byte) bytes;
+        return message;
+    }
+
+    private static byte[] beginningOfMessage(int bytes) {
+        byte[] beginning = new byte[FRAME_BYTES];
+        beginning[1] = (byte) (bytes >> 24);
+        beginning[2] = (byte) (bytes >> 16);
+        beginning[3] = (byte) (bytes >> 8);
+        beginning[4] = (byte) bytes;
+        return beginning;
+    }
+
+    /** HTTP/2 by hand: gRPC's own clients do not send what comes too late. */
+    private static final class Connection {
+
+        static final int END_OF_STREAM = 1;
+
+        private static final int END_OF_HEADERS = 4;
+        private static final int PADDED = 8;
+        private static final int DATA = 0;
+        private static final int HEADERS = 1;
+        private static final int RESET = 3;
+        private static final int SETTINGS = 4;
+        private static final int PING = 6;
+        private static final int GO_AWAY = 7;
+        private static final int WINDOW_UPDATE = 8;
+
+        final Socket socket;
+        private final DataInputStream in;
+        private final DataOutputStream out;
+        private int lastStream = -1;
+
+        /** What may be sent on the connection. */
+        long windowBytes = 65_535;
+
+        Connection(int port) throws IOException {
+            socket = new Socket(InetAddress.getLoopbackAddress(), port);
+            socket.setSoTimeout(20_000);
+            socket.setTcpNoDelay(true);
+            in = new DataInputStream(socket.getInputStream());
+            out = new DataOutputStream(socket.getOutputStream());
+            out.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            frame(SETTINGS, 0, 0, new byte[0]);
+        }
+
+        int begin(String timeout) throws IOException {
+            lastStream += 2;
+            headers(lastStream, 0, timeout);
+            return lastStream;
+        }
+
+        int beginThatEndsBeforeItsRequest() throws IOException {
+            int stream = begin("1m");
+            awaitEndOf(stream);
+            return stream;
+        }
+
+        void assertCallsAreAnswered() throws IOException {
+            int next = begin("20S");
+            data(next, END_OF_STREAM, message(0));
+            assertThat(awaitEndOf(next)).as("how the next call ended").isEqualTo(HEADERS);
+        }
+
+        void headers(int stream, int flags, String timeout) throws IOException {
+            ByteArrayOutputStream block = new ByteArrayOutputStream();
+            String[] fields = {
+                ":method", "POST",
+                ":scheme", "http",
+                ":path", "/apache.rocketmq.v2.MessagingService/SendMessage",
+                ":authority", "x",
+                "content-type", "application/grpc",
+                "te", "trailers",
+                "x-mq-client-id", "late",
+                "grpc-timeout", timeout
+            };
+            for (int i = 0; i < fields.length; i++) {
+                if (i % 2 == 0) {
+                    block.write(0);
+                }
+                block.write(fields[i].length());
+                block.writeBytes(fields[i].getBytes(StandardCharsets.US_ASCII));
+            }
+            frame(HEADERS, END_OF_HEADERS | flags, stream, block.toByteArray());
+        }
+
+        void data(int stream, int flags, byte[] payload) throws IOException {
+            windowBytes -= payload.length;
+            frame(DATA, flags, stream, payload);
+        }
+
+        void padded(int stream, byte[] data, int paddingBytes) throws IOException {
+            byte[] payload = new byte[1 + data.length + paddingBytes];
+            payload[0] = (byte) paddingBytes;
+            System.arraycopy(data, 0, payload, 1, data.length);
+            data(stream, PADDED | END_OF_STREAM, payload);
+        }
+
+        /** @return the type of the frame that ended it */
+        int awaitEndOf(int wanted) throws IOException {
+            while (true) {
+                int length = in.readUnsignedByte() << 16 | in.readUnsignedShort();
+                int type = in.readUnsignedByte();
+                int flags = in.readUnsignedByte();
+                int stream = in.readInt();
+                byte[] payload = in.readNBytes(length);
+                if (type == GO_AWAY) {
+                    throw new AssertionError("the server ends the connection: "
+                            + new String(payload, 8, payload.length - 8, StandardCharsets.US_ASCII));
+                } else if (type == SETTINGS && (flags & 1) == 0) {
+                    frame(SETTINGS, 1, 0, new byte[0]);
+                } else if (type == PING && (flags & 1) == 0) {
+                    frame(PING, 1, 0, payload);
+                } else if (type == WINDOW_UPDATE && stream == 0) {
+                    windowBytes += new DataInputStream(new ByteArrayInputStream(payload)).readInt();
+                } else if (stream == wanted
+                        && (type == RESET || ((type == HEADERS || type == DATA) && (flags & END_OF_STREAM) != 0))) {
+                    return type;
+                }
+            }
+        }
+
+        private void frame(int type, int flags, int stream, byte[] payload) throws IOException {
+            ByteArrayOutputStream frame = new ByteArrayOutputStream(9 + payload.length);
+            DataOutputStream fields = new DataOutputStream(frame);
+            fields.writeByte(payload.length >> 16);
+            fields.writeShort(payload.length);
+            fields.writeByte(type);
+            fields.writeByte(flags);
+            fields.writeInt(stream);
+            fields.write(payload);
+            out.write(frame.toByteArray());
+        }
+    }
+}

@@ -1,0 +1,178 @@
+package io.argosy.server.rocketmq;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.listener.ClientLimits;
+import io.argosy.server.listener.ClientPort;
+import io.argosy.server.listener.ServerTls;
+import io.argosy.server.listener.UnreadResponses;
+import io.argosy.wire.StalledStreams;
+import io.argosy.wire.access.Identity;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.protocol.Statuses;
+import io.argosy.wire.tls.SelfSignedCertificate;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A caller that opens calls and never finishes their requests does not keep other callers out. */
+final class StalledRequestsTest {
+
+    private static final int BUDGET_BYTES = 32 << 20;
+    private static final int STREAMS = 2_000;
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final String SEND =
+            MessagingServiceGrpc.getSendMessageMethod().getFullMethodName();
+
+    private final ClientLimits limits = ClientLimits.of(BUDGET_BYTES, BUDGET_BYTES, 100);
+    private Server server;
+    private ManagedChannel channel;
+
+    @BeforeEach
+    void start() throws Exception {
+        ServerTls tls = ServerTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
+        ClientPlane plane = new ClientPlane(
+                StalledRequestsTest::admit, () -> Namespaces.NONE, InstantSource.system(), System::nanoTime);
+        server = ClientPort.builder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, limits)
+                .addService(plane.official(call -> call.answer(Statuses.OK), (call, headers) -> {
+                    ClientConnection.of(call).expectPromptMessages();
+                    call.request(1);
+                    return new ServerCall.Listener<>() {};
+                }))
+                .build()
+                .start();
+        channel = NettyChannelBuilder.forAddress(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort()))
+                .usePlaintext()
+                .build();
+    }
+
+    @AfterEach
+    void stop() throws InterruptedException {
+        channel.shutdownNow();
+        server.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
+    }
+
+    /** The client id says how the caller is admitted. */
+    private static Admission admit(ClientHeaders headers) {
+        return switch (headers.clientId()) {
+            case "open" -> Admission.OPEN;
+            case "unverified" -> Admission.UNVERIFIED;
+            case "keyless" -> new Admission(Identity.NONE, true, Optional.of(Statuses.of(Code.UNAUTHORIZED, "no key")));
+            default -> new Admission(new Identity(headers.clientId(), ""), false, Optional.empty());
+        };
+    }
+
+    private Code send(String caller, int bodyBytes) {
+        Metadata headers = new Metadata();
+        headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), caller);
+        return MessagingServiceGrpc.newBlockingStub(channel)
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+                .withDeadlineAfter(PATIENCE)
+                .sendMessage(SendMessageRequest.newBuilder()
+                        .addMessages(Message.newBuilder().setBody(ByteString.copyFrom(new byte[bodyBytes])))
+                        .build())
+                .getStatus()
+                .getCode();
+    }
+
+    /** Sizes on both sides of the flow-control window and of the limit for small reservations. */
+    @ParameterizedTest
+    @CsvSource({
+        "keyless, 60000",
+        "keyless, 65533",
+        "keyless, 4000000",
+        "tenant, 60000",
+        "tenant, 65533",
+        "tenant, 4000000",
+        "open, 60000",
+        "open, 65533",
+        "unverified, 60000",
+        "unverified, 65533",
+        "unverified, 4000000"
+    })
+    void anotherUserSendsSmallAndLargeMessagesBesideStalledCalls(String caller, int announcedBytes) throws Exception {
+        try (StalledStreams stalled = new StalledStreams(server.getPort())) {
+            stalled.acceptResponses();
+            for (int i = 0; i < STREAMS; i++) {
+                stalled.open(SEND, Map.of("x-mq-client-id", caller), announcedBytes);
+            }
+            await().atMost(PATIENCE).until(() -> stalled.ended() > STREAMS / 2);
+
+            assertThat(send("shop", 1)).isEqualTo(Code.OK);
+            assertThat(send("shop", ClientPort.BODY_BYTES_MAX)).isEqualTo(Code.OK);
+            assertThat(send("unverified", 1)).isEqualTo(Code.OK);
+            assertThat(limits.requests().taken())
+                    .isLessThanOrEqualTo(BUDGET_BYTES * 9L / 16 + ClientPort.REQUEST_BYTES_MAX);
+        }
+        await().atMost(PATIENCE).until(() -> limits.requests().taken() == 0);
+    }
+
+    @Test
+    void allStalledCallsAndStreamsOfUnauthenticatedCallersEndAndTakeNoRequestMemory() throws Exception {
+        String telemetry = MessagingServiceGrpc.getTelemetryMethod().getFullMethodName();
+        try (StalledStreams stalled = new StalledStreams(server.getPort())) {
+            for (int i = 0; i < 100; i++) {
+                stalled.open(SEND, Map.of("x-mq-client-id", "keyless"));
+                stalled.open(SEND, Map.of("x-mq-client-id", "keyless"), 60_000);
+                stalled.open(telemetry, Map.of(), 60_000);
+            }
+            await().atMost(PATIENCE).until(() -> stalled.ended() > 150);
+            assertThat(limits.requests().taken()).isZero();
+
+            await().atMost(PATIENCE).until(() -> stalled.ended() == 300);
+        }
+    }
+
+    @Test
+    void aCallerThatReadsNoResponsesCannotKeepEverMoreStreamsOpen() throws Exception {
+        int streamsMax = BUDGET_BYTES / UnreadResponses.STREAM_BYTES;
+        try (StalledStreams stalled = new StalledStreams(server.getPort())) {
+            for (int i = 0; i < streamsMax + STREAMS; i++) {
+                stalled.open(SEND, Map.of("x-mq-client-id", "tenant"), Integer.MAX_VALUE);
+            }
+
+            await().atMost(PATIENCE).until(() -> stalled.ended() >= STREAMS - 1);
+            assertThat(send("shop", 1)).isEqualTo(Code.OK);
+        }
+    }
+
+    @Test
+    void aLargeRequestWithoutAKeyIsRejectedWithItsReason() {
+        assertThat(send("keyless", 1 << 20)).isEqualTo(Code.UNAUTHORIZED);
+    }
+
+    @Test
+    void aSecondRequestOnOneCallIsRejectedAtItsFirstBytes() throws Exception {
+        try (StalledStreams stalled = new StalledStreams(server.getPort())) {
+            stalled.open(SEND, Map.of("x-mq-client-id", "tenant"), 0, 16_000_000);
+
+            await().atMost(PATIENCE).until(() -> stalled.ended() == 1);
+        }
+    }
+}

@@ -1,5 +1,0 @@
-/** Calls that another broker group must answer: which one it is, and the way there and back. */
-@NullMarked
-package io.argosy.wire.onward;
-
-import org.jspecify.annotations.NullMarked;
