@@ -87,6 +87,7 @@ final class LogWriter implements Lane {
     private volatile boolean full;
     private volatile boolean finishing;
     private volatile boolean stopped;
+    private volatile boolean leader;
 
     /** What the group wants: acknowledge before the sync (D3). */
     private volatile boolean async;
@@ -174,6 +175,11 @@ final class LogWriter implements Lane {
     /** From the next batch on. */
     void async(boolean wanted) {
         async = wanted;
+    }
+
+    /** Sets the role for the next batches. The leader writes through the page cache, because consumers read from it. */
+    void setLeader(boolean isLeader) {
+        leader = isLeader;
     }
 
     void adopt(String groupName, Membership membership, long recoveryEpoch, CompletableFuture<Void> answer) {
@@ -342,6 +348,7 @@ final class LogWriter implements Lane {
         }
         List<Entry> entries = merge(requests);
         if (!entries.isEmpty()) {
+            raftLog.allowDirectIo(!leader);
             writes.add(() -> raftLog.append(entries));
             if (!asyncNow) {
                 writes.add(raftLog::sync);

@@ -904,6 +904,7 @@ final class Replica implements Lane {
             }
             tail.add(persist.entries(), core.durableIndex());
             persist.hardState().ifPresent(this::tellOfLoss);
+            writer.setLeader(core.role() == Role.LEADER);
             writer.persist(persist);
         }
         for (Outbound outbound : effects.sendNow()) {

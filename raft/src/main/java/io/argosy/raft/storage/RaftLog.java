@@ -33,6 +33,9 @@ public interface RaftLog extends Closeable {
      */
     void append(List<Entry> entries) throws IOException;
 
+    /** Sets whether the following appends may bypass the page cache. They may until this method is called. */
+    void allowDirectIo(boolean allowed);
+
     /** Makes everything appended and truncated so far durable. */
     void sync() throws IOException;
 

@@ -33,6 +33,8 @@ final class RecordWriter {
     /** Present if the current append bypasses the page cache. */
     private OptionalInt directBlockBytes = OptionalInt.empty();
 
+    private boolean directIoAllowed = true;
+
     private final ByteBuffer[] stagings = new ByteBuffer[1];
     private final Points points = new Points();
 
@@ -70,6 +72,10 @@ final class RecordWriter {
         chain = segment.chain;
     }
 
+    void allowDirectIo(boolean allowed) {
+        directIoAllowed = allowed;
+    }
+
     long position() {
         return position;
     }
@@ -100,7 +106,7 @@ final class RecordWriter {
         startPosition = position;
         startChain = chain;
         points.clear();
-        directBlockBytes = segment.file().directBlockBytes(bytesOf(entries));
+        directBlockBytes = directIoAllowed ? segment.file().directBlockBytes(bytesOf(entries)) : OptionalInt.empty();
         resetStaging(0);
         int from = 0;
         while (from < entries.size()) {

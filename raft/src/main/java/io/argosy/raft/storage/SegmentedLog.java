@@ -250,6 +250,11 @@ final class SegmentedLog implements RaftLog {
     // Writing
 
     @Override
+    public void allowDirectIo(boolean allowed) {
+        writer.allowDirectIo(allowed);
+    }
+
+    @Override
     public void append(List<Entry> entries) throws IOException {
         requireSound();
         if (entries.isEmpty()) {

@@ -19,8 +19,8 @@ import java.util.List;
  */
 final class OutFrame {
 
-    /** For headers, and for the rare payload that has no array. */
-    private static final int SCRATCH_BYTES = 1 << 10;
+    /** Size of the buffer for entry headers, and for the rare payload that has no array. */
+    private static final int SCRATCH_BYTES = 128;
 
     private final byte[] prefix;
     private final List<Entry> entries;

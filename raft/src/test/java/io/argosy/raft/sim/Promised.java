@@ -417,6 +417,11 @@ final class Promised {
         }
 
         @Override
+        public void allowDirectIo(boolean allowed) {
+            log.allowDirectIo(allowed);
+        }
+
+        @Override
         public void append(List<Entry> entries) throws IOException {
             log.append(entries);
             for (Entry entry : entries) {
