@@ -1,7 +1,7 @@
 package io.argosy.broker;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.leader.quota.Direction;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.leader.quota.UserQuotas;
@@ -181,7 +181,7 @@ final class FoundMessages implements MessageFinder, AutoCloseable {
             threads.executeFor(searcher.queue, () -> {
                 // Checked here and not on arrival, because the searches ahead in the queue are charged first.
                 Optional<UserQuota> quota = quotas.of(() -> new Identity(searcher.user, ""));
-                Optional<Refusal> overQuota = quota.flatMap(own ->
+                Optional<BrokerError> overQuota = quota.flatMap(own ->
                         own.usedUp(Direction.OUT, nanoClock.getAsLong()).map(usedUp -> own.refuse(usedUp.quota())));
                 if (overQuota.isPresent()) {
                     failed.accept(overQuota.get().text());

@@ -17,6 +17,7 @@ import io.argosy.broker.protocol.registration.NewerSettings;
 import io.argosy.broker.protocol.registration.Registrar;
 import io.argosy.broker.protocol.registration.SettingsCopies;
 import io.argosy.broker.protocol.rocketmq.BrokerRoutes;
+import io.argosy.broker.protocol.rocketmq.ClientCalls;
 import io.argosy.broker.protocol.rocketmq.ClientPlaneServer;
 import io.argosy.broker.protocol.rocketmq.RelayLimits;
 import io.argosy.broker.protocol.rocketmq.RemotingProducerGate;
@@ -160,7 +161,7 @@ final class Ports {
                                         state.features()),
                                 replica.otherGroups),
                         metrics.metered(LimitedCalls.of(
-                                leading.calls(), replica.quotas, replica.timers, bulk.slowedBytesMax())),
+                                ClientCalls.of(leading), replica.quotas, replica.timers, bulk.slowedBytesMax())),
                         leading.clients(),
                         replica.rights,
                         replica.namespaces,

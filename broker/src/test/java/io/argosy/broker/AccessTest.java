@@ -3,9 +3,10 @@ package io.argosy.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.MessageLite;
+import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.Leading;
 import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.protocol.rocketmq.ClientCalls;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
@@ -60,7 +61,7 @@ class AccessTest {
         known.addAll(ClientRequests.CLASSIC_OF_TOPICS.keySet());
         known.addAll(ClientRequests.OF_GROUPS.keySet());
 
-        assertThat(leading(Access.OPEN).calls().keySet()).isEqualTo(known);
+        assertThat(ClientCalls.of(leading(Access.OPEN)).keySet()).isEqualTo(known);
     }
 
     private static Access allBut(Resource refused) {
@@ -69,7 +70,7 @@ class AccessTest {
 
     private static void expectRefusal(Leading leading, String method, MessageLite request, String what) {
         LeaderUnderTest.Answer answer = new LeaderUnderTest.Answer();
-        Optional.ofNullable(leading.calls().get(method))
+        Optional.ofNullable(ClientCalls.of(leading).get(method))
                 .orElseThrow()
                 .answers()
                 .handle(

@@ -3,8 +3,9 @@ package io.argosy.broker;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.protocol.rocketmq.ClientCalls;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConfigureGroup;
 import io.argosy.broker.state.command.GroupSettings;
@@ -93,7 +94,7 @@ class BroadcastRecordTest {
                 .setMode(ConsumerMode.newBuilder().setBroadcasting(true))
                 .build();
         CallContext context = new CallContext("member", new Identity(user, ""), "", "JAVA", "", "", "", 0, 0);
-        requireNonNull(leader.leading().calls().get("WatchMembers"))
+        requireNonNull(ClientCalls.of(leader.leading()).get("WatchMembers"))
                 .answers()
                 .handle(context, request.toByteString(), new LeaderUnderTest.Answer());
         // The timers have one thread, on which the leader also handles the request.

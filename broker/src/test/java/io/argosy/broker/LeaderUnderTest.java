@@ -2,15 +2,15 @@ package io.argosy.broker;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.Proposals;
-import io.argosy.broker.leader.core.ResponseSink;
 import io.argosy.broker.leader.publish.PublishCompact;
 import io.argosy.broker.leader.publish.SendMessage;
 import io.argosy.broker.leader.publish.TopicDoor;
 import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.leader.retention.Keeping;
 import io.argosy.broker.leader.timer.Delays;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;

@@ -5,7 +5,6 @@ import io.argosy.broker.leader.consume.Consuming;
 import io.argosy.broker.leader.consume.Consuming.Move;
 import io.argosy.broker.leader.consume.GroupExpiry;
 import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.leader.core.ClientCall;
 import io.argosy.broker.leader.core.GroupLeadership;
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.leader.core.Proposals.Outcome;
@@ -16,7 +15,10 @@ import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.publish.OtherPlaces;
 import io.argosy.broker.leader.publish.PublishCompact;
 import io.argosy.broker.leader.publish.TopicDoor;
+import io.argosy.broker.leader.remoting.EnsureTopic;
+import io.argosy.broker.leader.remoting.Letters;
 import io.argosy.broker.leader.remoting.Members;
+import io.argosy.broker.leader.remoting.QueueLocks;
 import io.argosy.broker.leader.remoting.RemotingGroups;
 import io.argosy.broker.leader.retention.DeletedUnread;
 import io.argosy.broker.leader.retention.DeletionsDue;
@@ -25,6 +27,7 @@ import io.argosy.broker.leader.retention.Retention;
 import io.argosy.broker.leader.retention.RetentionConfig;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.leader.session.ProducerQuestions;
+import io.argosy.broker.leader.share.SharedQueues;
 import io.argosy.broker.leader.timer.AskedTransactions;
 import io.argosy.broker.leader.timer.Delays;
 import io.argosy.broker.leader.timer.DueMessages;
@@ -110,7 +113,11 @@ public final class Leading {
     private final PublishCompact publishCompact;
     private final GroupExpiry groupExpiry;
     private final DeletionsDue deletionsDue;
-    private final Map<String, ClientCall> calls;
+    private final Delays delays;
+    private final SharedQueues sharedQueues;
+    private final QueueLocks queueLocks;
+    private final EnsureTopic ensureTopic;
+    private final Letters letters;
     private volatile Optional<DueMessages> dueMessages = Optional.empty();
 
     /** @param lifecycle closes what is started here */
@@ -223,9 +230,14 @@ public final class Leading {
                 clock);
         transactionEnds =
                 new TransactionEnds(parts.group, proposals, state.waiting(), bodies, clock, parts.loops.workers());
-        Delays delays = new Delays(parts.group, state.features(), state.waiting(), parts.clockIsCompared);
+        delays = new Delays(parts.group, state.features(), state.waiting(), parts.clockIsCompared);
         publishCompact = new PublishCompact(proposals, topicDoor, state.features(), delays, clock);
-        calls = new ClientCalls(parts, this, topicDoor, delays, members).rows();
+        SharedQueues.Groups groups = new SharedQueues.Groups(
+                state.progress()::groups, () -> state.features().isOn(Feature.KNOWN_SHARERS), consuming::withGroup);
+        sharedQueues = new SharedQueues(state.topics(), groups, uses, leadership, parts.timers);
+        queueLocks = new QueueLocks(uses, leadership, parts.timers, members.published());
+        ensureTopic = new EnsureTopic(topicDoor);
+        letters = new Letters(uses, state.topics(), proposals, retention, parts.topicDefaults.retention(), clock);
         leadership.onChange(() -> {
             if (leadership.view().self()) {
                 clients.beganToLead();
@@ -287,9 +299,16 @@ public final class Leading {
         return dueMessages.orElseThrow().deliverWhatIsDue(time);
     }
 
-    /** Calls of clients that only a leader serves, by method. */
-    public Map<String, ClientCall> calls() {
-        return calls;
+    public InstantSource clock() {
+        return parts.clock;
+    }
+
+    public TopicDoor topicDoor() {
+        return topicDoor;
+    }
+
+    public Delays delays() {
+        return delays;
     }
 
     public RaftNode node() {
@@ -332,6 +351,26 @@ public final class Leading {
 
     public Consuming consuming() {
         return consuming;
+    }
+
+    public SharedQueues sharedQueues() {
+        return sharedQueues;
+    }
+
+    public Members members() {
+        return members;
+    }
+
+    public QueueLocks queueLocks() {
+        return queueLocks;
+    }
+
+    public EnsureTopic ensureTopic() {
+        return ensureTopic;
+    }
+
+    public Letters letters() {
+        return letters;
     }
 
     /** The consumer groups that have remoting consumers now. */

@@ -1,6 +1,6 @@
 package io.argosy.broker.leader;
 
-import io.argosy.broker.leader.core.Caller;
+import io.argosy.broker.api.Caller;
 import io.argosy.broker.leader.core.RecentEntries;
 import io.argosy.broker.leader.remoting.RemotingGroups;
 import io.argosy.broker.leader.session.ClientRegistry;
@@ -51,7 +51,7 @@ public final class OffsetConsumers {
         this.recorded = recorded;
     }
 
-    void remotingConsumerAdmitted(Caller caller, String group, ConsumerMode mode) {
+    public void remotingConsumerAdmitted(Caller caller, String group, ConsumerMode mode) {
         String user = caller.identity().user();
         Kind kind = mode.getBroadcasting() ? Kind.BROADCAST : mode.getPulling() ? Kind.PULL : Kind.PUSH;
         kinds.put(RecentEntries.key(group, caller.clientId()), kind);

@@ -1,8 +1,8 @@
 package io.argosy.broker.metrics;
 
-import io.argosy.broker.leader.core.ClientCall;
 import io.argosy.broker.leader.core.WorkingMemory;
 import io.argosy.broker.leader.quota.QuotaMeter;
+import io.argosy.broker.protocol.rocketmq.ClientCall;
 import io.argosy.broker.protocol.stream.ProduceMeter;
 import io.argosy.broker.state.pending.WaitingMessages;
 import io.argosy.proto.v1.GaugeValue;

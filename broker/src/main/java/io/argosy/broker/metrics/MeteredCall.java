@@ -1,10 +1,10 @@
 package io.argosy.broker.metrics;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.ForwardingSink;
-import io.argosy.broker.leader.core.LeaderCall;
-import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.protocol.rocketmq.ForwardingSink;
+import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.proto.v2.Code;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;

@@ -2,9 +2,11 @@ package io.argosy.broker.leader.access;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.leader.core.Caller;
-import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
 import io.argosy.broker.state.command.ReplaceSettings;
 import io.argosy.broker.state.settings.SharedSettings;
 import io.argosy.proto.v1.ClusterSettings;
@@ -154,12 +156,12 @@ public final class ClientRights implements Access, ClassicKeys {
         Identity identity = key.equals(Identity.NONE) && !connection.user().isEmpty()
                 ? table.certified(connection.user(), connection.userSinceMillis())
                 : key;
-        return keptOut(atDoor(identity, true)).map(Refusal::text);
+        return keptOut(atDoor(identity, true)).map(BrokerError::text);
     }
 
-    private static Optional<Refusal> keptOut(Identity identity) {
+    private static Optional<BrokerError> keptOut(Identity identity) {
         return identity.isKeptOut()
-                ? Optional.of(new Refusal(Code.UNAUTHORIZED, identity.problem()))
+                ? Optional.of(new BrokerError(ErrorCode.UNAUTHORIZED, identity.problem()))
                 : Optional.empty();
     }
 
@@ -167,7 +169,7 @@ public final class ClientRights implements Access, ClassicKeys {
     private Optional<Status> keptOut(ClientHeaders headers, Function<ClientHeaders, Identity> identity) {
         return openToEverybody || !headers.elsewhere()
                 ? Optional.empty()
-                : keptOut(identity.apply(headers)).map(refusal -> Statuses.of(refusal.code(), refusal.text()));
+                : keptOut(identity.apply(headers)).map(refusal -> ErrorStatuses.of(refusal));
     }
 
     @Override
@@ -251,11 +253,11 @@ public final class ClientRights implements Access, ClassicKeys {
     }
 
     @Override
-    public Refusal refusal(Caller caller, Right wanted) {
+    public BrokerError refusal(Caller caller, Right wanted) {
         return refusal(caller, List.of(Right.to(wanted.action(), wanted.resource(), wanted.name())));
     }
 
-    private Refusal refusal(Caller caller, List<Right> lacks) {
+    private BrokerError refusal(Caller caller, List<Right> lacks) {
         Identity identity = caller.identity();
         if (identity.isKeptOut()) {
             return keptOut(identity).orElseThrow();
@@ -267,8 +269,8 @@ public final class ClientRights implements Access, ClassicKeys {
         if (!now.isActive(identity.user())) {
             return unknown(identity);
         }
-        return new Refusal(
-                Code.FORBIDDEN,
+        return new BrokerError(
+                ErrorCode.FORBIDDEN,
                 "user '" + identity.user() + "' lacks the permission to "
                         + lacks.stream().map(Right::toString).collect(Collectors.joining(", "))
                         + "; an operator grants it with 'argosy acl grant " + identity.user() + " "
@@ -276,16 +278,16 @@ public final class ClientRights implements Access, ClassicKeys {
                         + "'");
     }
 
-    private static Refusal notYetKnown() {
-        return new Refusal(
-                Code.HA_NOT_AVAILABLE,
+    private static BrokerError notYetKnown() {
+        return new BrokerError(
+                ErrorCode.HA_NOT_AVAILABLE,
                 "this broker group is new and has not received the users of the cluster yet; see the"
                         + " broker log for the reason");
     }
 
-    private static Refusal unknown(Identity identity) {
-        return new Refusal(
-                Code.UNAUTHORIZED,
+    private static BrokerError unknown(Identity identity) {
+        return new BrokerError(
+                ErrorCode.UNAUTHORIZED,
                 "this client needs a valid access key: "
                         + (identity.isKnown()
                                 ? "user '" + identity.user() + "' was disabled or removed"
@@ -319,8 +321,8 @@ public final class ClientRights implements Access, ClassicKeys {
         if (lacks.isEmpty() && (now.isLogOnly() || caller.identity().isKnown())) {
             return Optional.empty();
         }
-        Refusal refusal = refusal(caller, lacks);
-        return Optional.of(Statuses.of(refusal.code(), refusal.text()));
+        BrokerError refusal = refusal(caller, lacks);
+        return Optional.of(ErrorStatuses.of(refusal));
     }
 
     /**
@@ -345,8 +347,8 @@ public final class ClientRights implements Access, ClassicKeys {
         Right read = Right.to(Action.SUBSCRIBE, Resource.TOPIC, topic);
         if (!now.isActive(user) || ResourceNames.isDeadLetters(topic)) {
             missing.add(caller, read);
-            Refusal refusal = refusal(caller, List.of(read));
-            return Optional.of(Statuses.of(refusal.code(), refusal.text()));
+            BrokerError refusal = refusal(caller, List.of(read));
+            return Optional.of(ErrorStatuses.of(refusal));
         }
         missing.addRoute(caller, read);
         Right write = Right.to(Action.PUBLISH, Resource.TOPIC, topic);
@@ -362,7 +364,7 @@ public final class ClientRights implements Access, ClassicKeys {
      * Why a client can have no right here at all, for the client; empty if it may have some. To be asked before
      * anything of it is kept.
      */
-    public Optional<Refusal> stranger(Identity identity) {
+    public Optional<BrokerError> stranger(Identity identity) {
         if (identity.isKeptOut()) {
             return keptOut(identity);
         }

@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.access;
 
-import io.argosy.broker.leader.core.Caller;
+import io.argosy.broker.api.Caller;
 import io.argosy.wire.access.AccessTable;
 import io.argosy.wire.access.Identity;
 import io.argosy.wire.access.Right;

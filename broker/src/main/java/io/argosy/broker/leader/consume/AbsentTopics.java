@@ -1,10 +1,10 @@
 package io.argosy.broker.leader.consume;
 
-import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.leases.EventLoop;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.topic.Topics;
 import io.argosy.broker.state.topic.Topics.Change;
-import io.argosy.proto.v2.Code;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.wire.name.ResourceNames;
 import java.util.HashMap;
@@ -77,15 +77,15 @@ final class AbsentTopics {
                     group);
         }
         if (!slots.take(1)) {
-            sink.refuse(Code.TOO_MANY_REQUESTS, "too many receive requests are waiting for messages");
+            sink.reject(ErrorCode.TOO_MANY_REQUESTS, "too many receive requests are waiting for messages");
             return;
         }
         Wait wait = new Wait(topic, slots, again);
         waiting.computeIfAbsent(topic, absent -> new LinkedHashSet<>()).add(wait);
         wait.timeout = Optional.of(consuming.loop().at(untilNanos, () -> {
             leave(wait);
-            sink.refuse(
-                    Code.MESSAGE_NOT_FOUND,
+            sink.reject(
+                    ErrorCode.MESSAGE_NOT_FOUND,
                     "there is no topic " + topic + " yet; it is created when the first message is sent");
         }));
         sink.onCancel(() -> consuming.loop().execute(() -> leave(wait)));

@@ -1,9 +1,9 @@
 package io.argosy.broker.leader.consume;
 
-import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Proposals.Outcome;
-import io.argosy.broker.leader.core.Refusal;
-import io.argosy.broker.leader.core.ResponseSink;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.core.TopicUse.Use;
 import io.argosy.broker.leader.deadletter.DeadLetters;
@@ -12,6 +12,7 @@ import io.argosy.broker.leader.leases.HeldMessages.Verdict;
 import io.argosy.broker.leader.leases.LiveTerm;
 import io.argosy.broker.leader.leases.LiveTerm.Room;
 import io.argosy.broker.leader.leases.ReceiptHandle;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.QueueRef;
 import io.argosy.broker.state.topic.TopicView;
@@ -52,7 +53,7 @@ record AckCalls(Consuming consuming) {
 
     private record Target(String group, TopicView topic) {}
 
-    /** @throws Refusal if the caller may not acknowledge messages of the topic for the consumer group */
+    /** @throws BrokerError if the caller may not acknowledge messages of the topic for the consumer group */
     private Target authorize(CallContext context, Resource group, Resource topic) {
         Requests.clientId(context);
         TopicUse uses = consuming.parts().uses();
@@ -62,7 +63,7 @@ record AckCalls(Consuming consuming) {
     void ack(CallContext context, AckMessageRequest request, ResponseSink sink) {
         Target target = authorize(context, request.getGroup(), request.getTopic());
         if (request.getEntriesCount() == 0) {
-            throw new Refusal(Code.BAD_REQUEST, "no entries to acknowledge");
+            throw new BrokerError(ErrorCode.BAD_REQUEST, "no entries to acknowledge");
         }
         enter(target, sink, room -> ack(request, room, sink));
     }
@@ -77,8 +78,8 @@ record AckCalls(Consuming consuming) {
         Target target = authorize(context, request.getGroup(), request.getTopic());
         int count = request.getReceiptHandlesCount();
         if (count == 0 || count > LeaseRenewal.HANDLES_MAX) {
-            throw new Refusal(
-                    Code.BAD_REQUEST,
+            throw new BrokerError(
+                    ErrorCode.BAD_REQUEST,
                     "a renewal must have 1 to " + LeaseRenewal.HANDLES_MAX + " receipt handles, not " + count);
         }
         enter(target, sink, room -> renew(request, context, room, sink));
@@ -86,11 +87,11 @@ record AckCalls(Consuming consuming) {
 
     private void renew(RenewLeasesRequest request, CallContext context, Room room, ResponseSink sink) {
         if (!consuming.policies().hasAckTimeouts()) {
-            sink.refuse(Code.UNSUPPORTED, "leases last 3 hours and cannot be renewed below feature level 11");
+            sink.reject(ErrorCode.UNSUPPORTED, "leases last 3 hours and cannot be renewed below feature level 11");
             return;
         }
         if (consuming.proposer().overloaded()) {
-            sink.refuse(ChangeProposer.refusal());
+            sink.reject(ChangeProposer.refusal());
             return;
         }
         long now = consuming.parts().clock().millis();
@@ -119,7 +120,7 @@ record AckCalls(Consuming consuming) {
 
     private void ack(AckMessageRequest request, Room room, ResponseSink sink) {
         if (consuming.proposer().overloaded()) {
-            sink.refuse(ChangeProposer.refusal());
+            sink.reject(ChangeProposer.refusal());
             return;
         }
         List<Code> codes = new ArrayList<>();
@@ -180,7 +181,7 @@ record AckCalls(Consuming consuming) {
             ResponseSink sink) {
         String old = request.getReceiptHandle();
         if (consuming.proposer().overloaded()) {
-            sink.refuse(ChangeProposer.refusal());
+            sink.reject(ChangeProposer.refusal());
             return;
         }
         long now = consuming.parts().clock().millis();
@@ -204,7 +205,8 @@ record AckCalls(Consuming consuming) {
     private void refuse(ResponseSink sink) {
         onceStored(
                 () -> onceConfirmed(
-                        () -> sink.refuse(Code.INVALID_RECEIPT_HANDLE, "receipt handle is unknown, used or expired"),
+                        () -> sink.reject(
+                                ErrorCode.INVALID_RECEIPT_HANDLE, "receipt handle is unknown, used or expired"),
                         sink),
                 sink);
     }
@@ -215,7 +217,7 @@ record AckCalls(Consuming consuming) {
             if (outcome.isDone()) {
                 answer.run();
             } else if (outcome.isLater()) {
-                sink.refuse(Code.HA_NOT_AVAILABLE, LOG_BUSY);
+                sink.reject(ErrorCode.HA_NOT_AVAILABLE, LOG_BUSY);
             } else {
                 sink.notLeader();
             }
@@ -266,10 +268,10 @@ record AckCalls(Consuming consuming) {
     void forward(CallContext context, ForwardMessageToDeadLetterQueueRequest request, ResponseSink sink) {
         Target target = authorize(context, request.getGroup(), request.getTopic());
         ReceiptHandle handle = ReceiptHandle.decode(request.getReceiptHandle(), consuming.brokerGroup())
-                .orElseThrow(() -> new Refusal(Code.INVALID_RECEIPT_HANDLE, "invalid receipt handle"));
+                .orElseThrow(() -> new BrokerError(ErrorCode.INVALID_RECEIPT_HANDLE, "invalid receipt handle"));
         if (!consuming.policies().attemptsEnd()) {
-            throw new Refusal(
-                    Code.UNSUPPORTED,
+            throw new BrokerError(
+                    ErrorCode.UNSUPPORTED,
                     "dead-letter queues need a higher feature level: run 'argosy raft features' to see what"
                             + " blocks the upgrade");
         }
@@ -322,7 +324,8 @@ record AckCalls(Consuming consuming) {
             sink.notLeader();
         } else {
             // The next leader could find that this handle was replaced by one that no client received.
-            sink.refuse(Code.HA_NOT_AVAILABLE, outcome.isLater() ? LOG_BUSY : "leadership changed, outcome unknown");
+            sink.reject(
+                    ErrorCode.HA_NOT_AVAILABLE, outcome.isLater() ? LOG_BUSY : "leadership changed, outcome unknown");
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.consume;
 
-import io.argosy.broker.leader.core.ResponseSink;
 import io.argosy.broker.leader.leases.EventLoop;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.server.listener.ByteBudget;
 import java.util.Optional;
 

@@ -3,7 +3,7 @@ package io.argosy.broker.leader.consume;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Timestamp;
-import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.PullMessageResponse;
 import io.argosy.proto.v2.ReceiveMessageResponse;

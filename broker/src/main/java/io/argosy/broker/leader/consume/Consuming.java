@@ -1,14 +1,13 @@
 package io.argosy.broker.leader.consume;
 
 import com.google.protobuf.Parser;
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.Caller;
-import io.argosy.broker.leader.core.LeaderCall;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.leader.core.Proposals.Outcome;
-import io.argosy.broker.leader.core.Refusal;
-import io.argosy.broker.leader.core.ResponseSink;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.core.WorkingMemory;
 import io.argosy.broker.leader.deadletter.Burying;
@@ -30,6 +29,8 @@ import io.argosy.broker.leader.leases.QueueMessages;
 import io.argosy.broker.leader.leases.Scout;
 import io.argosy.broker.leader.publish.Inputs;
 import io.argosy.broker.leader.session.ClientLiveness;
+import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ResolveDeletion;
 import io.argosy.broker.state.command.Undo;
@@ -48,7 +49,6 @@ import io.argosy.broker.state.topic.Topics;
 import io.argosy.proto.v1.RenewLeasesRequest;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
-import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueRequest;
 import io.argosy.proto.v2.GetOffsetRequest;
 import io.argosy.proto.v2.PullMessageRequest;
@@ -339,7 +339,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         loop.execute(() -> term.whenLeading(
                 () -> {
                     if (proposer.overloaded()) {
-                        sink.refuse(ChangeProposer.refusal());
+                        sink.reject(ChangeProposer.refusal());
                     } else {
                         term.mention(group);
                         whenCommitted(sink, action);
@@ -356,7 +356,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
             } else if (outcome instanceof Proposals.Outcome.NotLeader) {
                 sink.notLeader();
             } else {
-                sink.refuse(Code.HA_NOT_AVAILABLE, "the log accepts no entries now; retry the request");
+                sink.reject(ErrorCode.HA_NOT_AVAILABLE, "the log accepts no entries now; retry the request");
             }
         });
     }
@@ -379,10 +379,10 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
     private void receive(CallContext context, ReceiveMessageRequest request, ResponseSink sink) {
         try {
             ReceiveCall.begin(this, request, context, sink);
-        } catch (Refusal refusal) {
+        } catch (BrokerError refusal) {
             String topic = request.getMessageQueue().getTopic().getName();
-            if (refusal.code() != Code.TOPIC_NOT_FOUND || !absentTopics.mayAppear(topic)) {
-                sink.refuse(refusal);
+            if (refusal.code() != ErrorCode.TOPIC_NOT_FOUND || !absentTopics.mayAppear(topic)) {
+                sink.reject(refusal);
                 return;
             }
             String group = request.getGroup().getName();
@@ -492,7 +492,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
     }
 
     private static Outcome<?> refused(String why) {
-        return new Outcome.Refused<>(Refusal.later(why));
+        return new Outcome.Refused<>(BrokerError.later(why));
     }
 
     /**

@@ -1,7 +1,8 @@
 package io.argosy.broker.leader.consume;
 
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.TopicUse.Use;
 import io.argosy.broker.leader.leases.HeldMessages.Verdict;
 import io.argosy.broker.leader.leases.LiveTerm;
@@ -10,7 +11,6 @@ import io.argosy.broker.leader.publish.Inputs;
 import io.argosy.broker.state.command.Release;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.SettledMessage;
-import io.argosy.proto.v2.Code;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -45,16 +45,16 @@ record InputClaims(Consuming consuming) implements Inputs {
                         consuming.parts().uses().get(context, Use.SETTLE, input.getTopic()));
                 byPlace.computeIfAbsent(place, each -> new ArrayList<>())
                         .add(ReceiptHandle.decode(input.getReceiptHandle(), consuming.brokerGroup())
-                                .orElseThrow(() -> new Refusal(
-                                        Code.INVALID_RECEIPT_HANDLE,
+                                .orElseThrow(() -> new BrokerError(
+                                        ErrorCode.INVALID_RECEIPT_HANDLE,
                                         "a message to acknowledge has no receipt handle issued by this cluster")));
             }
             if (byPlace.size() > ROOMS_MAX) {
-                throw new Refusal(
-                        Code.BAD_REQUEST,
+                throw new BrokerError(
+                        ErrorCode.BAD_REQUEST,
                         "at most " + ROOMS_MAX + " pairs of group and topic can be acknowledged together");
             }
-        } catch (Refusal refusal) {
+        } catch (BrokerError refusal) {
             answer.accept(new Claim.Refused(refusal));
             return;
         }
@@ -108,7 +108,7 @@ record InputClaims(Consuming consuming) implements Inputs {
             if (outcome.isDone()) {
                 answer.accept(new Claim.Held(leases, () -> settled(held)));
             } else if (outcome.isLater()) {
-                answer.accept(new Claim.Refused(Refusal.later("the log accepts no entries now")));
+                answer.accept(new Claim.Refused(BrokerError.later("the log accepts no entries now")));
             } else {
                 notLeader.run();
             }

@@ -3,9 +3,9 @@ package io.argosy.broker.leader.consume;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
 import com.google.protobuf.UnknownFieldSet;
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.Refusal;
-import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.core.TopicUse.Use;
 import io.argosy.broker.leader.leases.ChangeProposer;
@@ -14,6 +14,7 @@ import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.leases.LiveTerm;
 import io.argosy.broker.leader.leases.QueueMessages;
 import io.argosy.broker.leader.leases.Scout;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.command.GroupSettings.Pause;
 import io.argosy.broker.state.filter.Filter;
 import io.argosy.broker.state.group.ProgressChange;
@@ -128,7 +129,7 @@ final class PullCalls {
                 .parts()
                 .topics()
                 .topic(queue.topicId())
-                .orElseThrow(() -> new Refusal(Code.TOPIC_NOT_FOUND, "the topic was deleted"));
+                .orElseThrow(() -> new BrokerError(ErrorCode.TOPIC_NOT_FOUND, "the topic was deleted"));
     }
 
     void get(CallContext context, GetOffsetRequest request, ResponseSink sink) {
@@ -172,7 +173,7 @@ final class PullCalls {
                                             .orElse(0)))
                             .build());
         } else {
-            sink.refuse(Code.OFFSET_NOT_FOUND, "group " + queue.group() + " committed no offset in this queue");
+            sink.reject(ErrorCode.OFFSET_NOT_FOUND, "group " + queue.group() + " committed no offset in this queue");
         }
     }
 
@@ -191,7 +192,8 @@ final class PullCalls {
         QueryOffsetPolicy policy = request.getQueryOffsetPolicy();
         if (policy == QueryOffsetPolicy.UNRECOGNIZED
                 || (policy == QueryOffsetPolicy.TIMESTAMP && !request.hasTimestamp())) {
-            throw new Refusal(Code.BAD_REQUEST, "a policy of BEGINNING, END or TIMESTAMP with its time is required");
+            throw new BrokerError(
+                    ErrorCode.BAD_REQUEST, "a policy of BEGINNING, END or TIMESTAMP with its time is required");
         }
         long millis = Requests.millisOf(request.getTimestamp());
         confirmed(sink, () -> {
@@ -238,15 +240,15 @@ final class PullCalls {
         return new QueueRef(groupName, topic.topicId(), Requests.queueId(topic, queue));
     }
 
-    private static Refusal illegalOffset(long offset) {
-        return new Refusal(Code.ILLEGAL_OFFSET, "offset " + offset + " is negative");
+    private static BrokerError illegalOffset(long offset) {
+        return new BrokerError(ErrorCode.ILLEGAL_OFFSET, "offset " + offset + " is negative");
     }
 
     // ---- on the loop ----
 
     private void commit(QueueRef queue, ProgressChange change, ResponseSink sink) {
         if (consuming.proposer().overloaded()) {
-            sink.refuse(ChangeProposer.refusal());
+            sink.reject(ChangeProposer.refusal());
             return;
         }
         consuming.proposer().later(queue, change);
@@ -302,7 +304,7 @@ final class PullCalls {
         });
         gone.forEach(pull -> {
             pull.leave();
-            pull.sink.refuse(TopicUse.missing(pull.topic.name()));
+            pull.sink.reject(TopicUse.missing(pull.topic.name()));
         });
     }
 
@@ -366,10 +368,10 @@ final class PullCalls {
 
         /** After it has waited. */
         void readOn() {
-            Optional<Refusal> lost = consuming.parts().uses().lostRight(context, topic.name(), group);
+            Optional<BrokerError> lost = consuming.parts().uses().lostRight(context, topic.name(), group);
             if (lost.isPresent()) {
                 memory.giveBack();
-                sink.refuse(lost.get());
+                sink.reject(lost.get());
             } else {
                 read();
             }
@@ -434,7 +436,7 @@ final class PullCalls {
                                         queueId,
                                         from,
                                         failure);
-                                sink.refuse(Code.INTERNAL_ERROR, "messages cannot be read now");
+                                sink.reject(ErrorCode.INTERNAL_ERROR, "messages cannot be read now");
                             }
                         });
             }
@@ -443,7 +445,7 @@ final class PullCalls {
         /** A remoting consumer logs the error and retries. A pull consumer would throw it to the application. */
         private void paused(Pause pause) {
             if (classic) {
-                sink.refuse(Code.FORBIDDEN, ReceiveCall.paused(pause));
+                sink.reject(ErrorCode.FORBIDDEN, ReceiveCall.paused(pause));
                 return;
             }
             EventLoop loop = consuming.loop();
@@ -522,7 +524,7 @@ final class PullCalls {
                     pollUntilNanos,
                     sink,
                     this::read,
-                    () -> sink.refuse(Code.TOO_MANY_REQUESTS, AnswerMemory.NONE));
+                    () -> sink.reject(ErrorCode.TOO_MANY_REQUESTS, AnswerMemory.NONE));
         }
 
         private void park() {
@@ -541,7 +543,7 @@ final class PullCalls {
             Set<Pull> others = waiting.computeIfAbsent(key(), absent -> new LinkedHashSet<>());
             if (others.size() >= consuming.config().parkedPerKeyMax()
                     || !consuming.parkingSlots(context).take(1)) {
-                sink.refuse(Code.TOO_MANY_REQUESTS, "too many pull requests are waiting for messages");
+                sink.reject(ErrorCode.TOO_MANY_REQUESTS, "too many pull requests are waiting for messages");
                 return;
             }
             parked = true;

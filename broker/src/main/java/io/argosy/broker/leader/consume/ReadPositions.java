@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.consume;
 
-import io.argosy.broker.leader.core.Caller;
+import io.argosy.broker.api.Caller;
 import io.argosy.broker.leader.core.RecentEntries;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.Optional;

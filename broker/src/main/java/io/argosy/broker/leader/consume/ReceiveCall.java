@@ -1,9 +1,9 @@
 package io.argosy.broker.leader.consume;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.Refusal;
-import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.core.TopicUse.Use;
 import io.argosy.broker.leader.leases.ChangeProposer;
@@ -16,6 +16,7 @@ import io.argosy.broker.leader.leases.LiveTerm.Room;
 import io.argosy.broker.leader.leases.Outage;
 import io.argosy.broker.leader.leases.ReceiptHandle;
 import io.argosy.broker.leader.leases.Subscription;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.command.GroupSettings.Pause;
 import io.argosy.broker.state.command.Stage;
 import io.argosy.broker.state.filter.Filter;
@@ -24,7 +25,6 @@ import io.argosy.broker.state.message.DeliveryEncoder;
 import io.argosy.broker.state.message.DeliveryFacts;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.raft.RaftNode;
 import io.argosy.server.forwarding.HandleOrigin;
@@ -156,7 +156,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
         }
         if (opened.waiters.size() >= consuming.config().parkedPerKeyMax()
                 || !consuming.parkingSlots(context).take(1)) {
-            refuse(Code.TOO_MANY_REQUESTS, "too many receive requests are waiting for messages");
+            refuse(ErrorCode.TOO_MANY_REQUESTS, "too many receive requests are waiting for messages");
             return;
         }
         parked = true;
@@ -195,7 +195,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
             return true;
         }
         if (parked) {
-            Optional<Refusal> lost = consuming.parts().uses().lostRight(context, topic.name(), group);
+            Optional<BrokerError> lost = consuming.parts().uses().lostRight(context, topic.name(), group);
             if (lost.isPresent()) {
                 unpark();
                 memory.giveBack();
@@ -270,7 +270,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
     private void awaitMemory() {
         unpark();
         memory.await(consuming.loop(), pollUntilNanos, sink, this::memoryCame, () -> {
-            refuse(Code.TOO_MANY_REQUESTS, AnswerMemory.NONE);
+            refuse(ErrorCode.TOO_MANY_REQUESTS, AnswerMemory.NONE);
             room.orElseThrow().wake();
         });
     }
@@ -306,12 +306,12 @@ final class ReceiveCall implements LiveTerm.Waiter {
         Optional<Pause> pause =
                 consuming.policies().pause(group, consuming.parts().clock().millis());
         if (pause.isPresent()) {
-            refuse(Code.MESSAGE_NOT_FOUND, paused(pause.get()));
+            refuse(ErrorCode.MESSAGE_NOT_FOUND, paused(pause.get()));
             return;
         }
         if (consuming.isReadElsewhere(group, topic.name())) {
             refuse(
-                    Code.MESSAGE_NOT_FOUND,
+                    ErrorCode.MESSAGE_NOT_FOUND,
                     "remoting consumers of the group are reading this topic: stop them before using this client");
             return;
         }
@@ -319,7 +319,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
         Optional<Outage.Waiting> waiting = room.orElseThrow().outage.told();
         if (waiting.isPresent() && subscription.hasSomething()) {
             refuse(
-                    Code.MESSAGE_NOT_FOUND,
+                    ErrorCode.MESSAGE_NOT_FOUND,
                     "all messages of this topic delivered to the group have failed since "
                             + Instant.ofEpochMilli(waiting.get().sinceMillis())
                             + ": the group receives one message every " + Outage.TRIAL_MILLIS / 1000
@@ -327,7 +327,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
             return;
         }
         refuse(
-                Code.MESSAGE_NOT_FOUND,
+                ErrorCode.MESSAGE_NOT_FOUND,
                 switch (subscription.shortage()) {
                     case NONE -> "no message arrived within the polling time";
                     case HOLDS_ALL_IT_MAY ->
@@ -346,14 +346,14 @@ final class ReceiveCall implements LiveTerm.Waiter {
                 });
     }
 
-    private void refuse(Code code, String text) {
-        refuse(new Refusal(code, text));
+    private void refuse(ErrorCode code, String text) {
+        refuse(new BrokerError(code, text));
     }
 
-    private void refuse(Refusal refusal) {
+    private void refuse(BrokerError refusal) {
         over = true;
         memory.giveBack();
-        sink.refuse(refusal);
+        sink.reject(refusal);
     }
 
     private void deliver(HandOut handOut) {
@@ -506,7 +506,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
                 entered(opened);
                 return;
             }
-            refuse(Code.INTERNAL_ERROR, "messages cannot be read now");
+            refuse(ErrorCode.INTERNAL_ERROR, "messages cannot be read now");
         }
         opened.wake();
     }

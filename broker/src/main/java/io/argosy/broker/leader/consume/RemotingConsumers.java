@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.consume;
 
-import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.api.CallContext;
 import io.argosy.broker.state.filter.Filter;
 import io.argosy.broker.state.group.QueueRef;
 import io.argosy.broker.state.queue.StoredMessage;

@@ -2,20 +2,20 @@ package io.argosy.broker.leader.consume;
 
 import com.google.protobuf.Duration;
 import com.google.protobuf.Timestamp;
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.state.filter.Filter;
 import io.argosy.broker.state.filter.IllegalFilterException;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.FilterType;
 import io.argosy.proto.v2.MessageQueue;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
-/** What is legal in a request of a consumer; each check throws the {@link Refusal} that the protocol asks for. */
+/** What is legal in a request of a consumer; each check throws the {@link BrokerError} that the protocol asks for. */
 final class Requests {
 
     static final long RECEIVE_INVISIBLE_MILLIS_MIN = 10_000;
@@ -25,8 +25,8 @@ final class Requests {
 
     static int queueId(TopicView topic, MessageQueue queue) {
         if (queue.getId() < 0 || queue.getId() >= topic.queueCount()) {
-            throw new Refusal(
-                    Code.BAD_REQUEST,
+            throw new BrokerError(
+                    ErrorCode.BAD_REQUEST,
                     "topic " + topic.name() + " has no queue " + queue.getId() + ", it has " + topic.queueCount());
         }
         return queue.getId();
@@ -34,7 +34,7 @@ final class Requests {
 
     static void clientId(CallContext context) {
         if (context.clientId().isBlank()) {
-            throw new Refusal(Code.CLIENT_ID_REQUIRED, "header x-mq-client-id is required");
+            throw new BrokerError(ErrorCode.CLIENT_ID_REQUIRED, "header x-mq-client-id is required");
         }
     }
 
@@ -44,7 +44,7 @@ final class Requests {
                     ? Filter.ofSql(filter.getExpression())
                     : Filter.ofTags(filter.getExpression());
         } catch (IllegalFilterException illegal) {
-            throw new Refusal(Code.ILLEGAL_FILTER_EXPRESSION, String.valueOf(illegal.getMessage()));
+            throw new BrokerError(ErrorCode.ILLEGAL_FILTER_EXPRESSION, String.valueOf(illegal.getMessage()));
         }
     }
 
@@ -70,13 +70,13 @@ final class Requests {
         long millis = millisOf(asked);
         // Programs look for these words of the official server.
         if (millis < min) {
-            throw new Refusal(
-                    Code.ILLEGAL_INVISIBLE_TIME,
+            throw new BrokerError(
+                    ErrorCode.ILLEGAL_INVISIBLE_TIME,
                     "the invisibleTime is too small: " + millis + " ms, at least " + min + " are needed");
         }
         if (millis > INVISIBLE_MILLIS_MAX) {
-            throw new Refusal(
-                    Code.ILLEGAL_INVISIBLE_TIME,
+            throw new BrokerError(
+                    ErrorCode.ILLEGAL_INVISIBLE_TIME,
                     "the invisibleTime is too large: " + millis + " ms, at most " + INVISIBLE_MILLIS_MAX
                             + " are allowed");
         }

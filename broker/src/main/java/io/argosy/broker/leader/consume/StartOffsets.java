@@ -1,10 +1,10 @@
 package io.argosy.broker.leader.consume;
 
 import io.argosy.broker.leader.core.RecentEntries;
-import io.argosy.broker.leader.core.ResponseSink;
 import io.argosy.broker.leader.leases.ChangeProposer;
 import io.argosy.broker.leader.leases.LiveTerm;
 import io.argosy.broker.leader.leases.QueueMessages;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.group.AppliedProgress;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueRef;
@@ -76,7 +76,7 @@ final class StartOffsets {
     private void commit(LiveTerm.Key key, List<Long> starts, ResponseSink sink, Runnable committed) {
         ChangeProposer proposer = consuming.proposer();
         if (proposer.overloaded()) {
-            sink.refuse(ChangeProposer.refusal());
+            sink.reject(ChangeProposer.refusal());
             return;
         }
         if (!consuming.parts().applied().hasBegun(key.group(), key.topicId()) && proposed.add(key)) {

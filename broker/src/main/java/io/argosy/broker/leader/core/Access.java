@@ -1,6 +1,8 @@
 package io.argosy.broker.leader.core;
 
-import io.argosy.proto.v2.Code;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.wire.access.Identity;
 import io.argosy.wire.access.Right;
 import io.argosy.wire.access.Right.Action;
@@ -20,7 +22,7 @@ public interface Access {
 
     boolean may(Caller caller, Action action, Resource resource, String name);
 
-    /** @throws Refusal if it may not */
+    /** @throws BrokerError if it may not */
     default void require(Caller caller, Action action, Resource resource, String name) {
         if (!may(caller, action, resource, name)) {
             throw refusal(caller, new Right(action, resource, name, false));
@@ -33,12 +35,13 @@ public interface Access {
      *
      * @return the error if the user has reached the quota
      */
-    default Optional<Refusal> reserve(Supplier<Identity> identity, Resource resource, String name) {
+    default Optional<BrokerError> reserve(Supplier<Identity> identity, Resource resource, String name) {
         return Optional.empty();
     }
 
     /** What a client without the right is told. */
-    default Refusal refusal(Caller caller, Right missing) {
-        return new Refusal(Code.FORBIDDEN, "client " + caller.clientId() + " lacks the permission to " + missing);
+    default BrokerError refusal(Caller caller, Right missing) {
+        return new BrokerError(
+                ErrorCode.FORBIDDEN, "client " + caller.clientId() + " lacks the permission to " + missing);
     }
 }

@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.core;
 
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.state.command.Command;
 import io.argosy.raft.Entry;
 import io.argosy.raft.ProposeResult;
@@ -39,7 +41,7 @@ public final class Proposals {
         record Unknown<R>() implements Outcome<R> {}
 
         /** Not stored anywhere: it never came to the log. */
-        record Refused<R>(Refusal why) implements Outcome<R> {}
+        record Refused<R>(BrokerError why) implements Outcome<R> {}
 
         /** What that led to in turn, if it was done. */
         default <S> Outcome<S> then(Function<R, Outcome<S>> next) {
@@ -56,9 +58,9 @@ public final class Proposals {
         }
 
         /** What the caller hears if nothing was done, and no other replica can do it. */
-        default Optional<Refusal> refusal() {
+        default Optional<BrokerError> refusal() {
             return this instanceof Later<R> busy
-                    ? Optional.of(Refusal.later(busy.reason))
+                    ? Optional.of(BrokerError.later(busy.reason))
                     : this instanceof Refused<R> refused ? Optional.of(refused.why) : Optional.empty();
         }
 
@@ -74,10 +76,10 @@ public final class Proposals {
          * Ends a call whose command was not done: the router goes on with it at another leader, or the client hears why
          * it should come later.
          */
-        default void end(ResponseSink sink) {
-            Optional<Refusal> refusal = refusal();
+        default void end(PendingRequest sink) {
+            Optional<BrokerError> refusal = refusal();
             if (refusal.isPresent()) {
-                sink.refuse(refusal.get());
+                sink.reject(refusal.get());
             } else if (this instanceof Unknown) {
                 sink.outcomeUnknown();
             } else if (this instanceof NotLeader) {

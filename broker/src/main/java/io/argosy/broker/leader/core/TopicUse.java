@@ -1,8 +1,10 @@
 package io.argosy.broker.leader.core;
 
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.broker.state.topic.Topics;
-import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
 import io.argosy.wire.access.Identity;
 import io.argosy.wire.access.Right.Action;
@@ -15,7 +17,7 @@ import java.util.function.Supplier;
 
 /**
  * The way of clients to a topic, and to the consumer groups that read it: the name is legal, the topic is here and open
- * for this use, and the caller has the right. What is not so has one {@link Refusal}, which is thrown. Any thread.
+ * for this use, and the caller has the right. What is not so has one {@link BrokerError}, which is thrown. Any thread.
  */
 public final class TopicUse {
 
@@ -54,7 +56,7 @@ public final class TopicUse {
         if (topic.isEmpty()) {
             // One that is there has a legal name.
             ResourceNames.topicProblem(name).ifPresent(problem -> {
-                throw new Refusal(Code.ILLEGAL_TOPIC, problem);
+                throw new BrokerError(ErrorCode.ILLEGAL_TOPIC, problem);
             });
         }
         access.require(caller, use.action, Resource.TOPIC, name);
@@ -64,12 +66,12 @@ public final class TopicUse {
     }
 
     /** Whether a consumer that has waited may still read; rights may have gone meanwhile. */
-    public Optional<Refusal> lostRight(Caller caller, String topic, String group) {
+    public Optional<BrokerError> lostRight(Caller caller, String topic, String group) {
         try {
             access.require(caller, Action.SUBSCRIBE, Resource.TOPIC, topic);
             access.require(caller, Action.SUBSCRIBE, Resource.GROUP, group);
             return Optional.empty();
-        } catch (Refusal refusal) {
+        } catch (BrokerError refusal) {
             return Optional.of(refusal);
         }
     }
@@ -82,7 +84,7 @@ public final class TopicUse {
     /** A consumer group, by its name. Its first use creates it, so a new group must fit the caller's quota. */
     public String group(Caller caller, String name) {
         ResourceNames.groupProblem(name).ifPresent(problem -> {
-            throw new Refusal(Code.ILLEGAL_CONSUMER_GROUP, problem);
+            throw new BrokerError(ErrorCode.ILLEGAL_CONSUMER_GROUP, problem);
         });
         access.require(caller, Action.SUBSCRIBE, Resource.GROUP, name);
         reserve(caller::identity, Resource.GROUP, name).ifPresent(refusal -> {
@@ -92,14 +94,14 @@ public final class TopicUse {
     }
 
     /** As {@link Access#reserve}. */
-    public Optional<Refusal> reserve(Supplier<Identity> identity, Resource resource, String name) {
+    public Optional<BrokerError> reserve(Supplier<Identity> identity, Resource resource, String name) {
         return access.reserve(identity, resource, name);
     }
 
     /** There is no such topic, or no more. */
-    public static Refusal missing(String name) {
+    public static BrokerError missing(String name) {
         Status status = RouteEncoder.topicNotFound(name);
-        return new Refusal(status.getCode(), status.getMessage());
+        return new BrokerError(ErrorCode.TOPIC_NOT_FOUND, status.getMessage());
     }
 
     private static void requireOpen(TopicView topic, Use use) {
@@ -109,8 +111,8 @@ public final class TopicUse {
             case SETTLE -> true;
         };
         if (!open) {
-            throw new Refusal(
-                    Code.FORBIDDEN,
+            throw new BrokerError(
+                    ErrorCode.FORBIDDEN,
                     "topic " + topic.name() + (use == Use.READ ? " gives" : " takes")
                             + " no messages: its permission is "
                             + topic.permission().name().toLowerCase(Locale.ROOT));

@@ -1,8 +1,8 @@
 package io.argosy.broker.leader.leases;
 
+import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.leader.core.Proposals.Outcome;
-import io.argosy.broker.leader.core.Refusal;
 import io.argosy.broker.state.group.ConsumeCommand;
 import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
 import io.argosy.broker.state.group.ProgressChange;
@@ -106,8 +106,8 @@ public final class ChangeProposer {
     }
 
     /** For calls that come while it is {@link #overloaded}. */
-    public static Refusal refusal() {
-        return Refusal.later("too many changes are waiting to be replicated");
+    public static BrokerError refusal() {
+        return BrokerError.later("too many changes are waiting to be replicated");
     }
 
     public boolean overloaded() {

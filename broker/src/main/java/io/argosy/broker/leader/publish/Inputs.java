@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.publish;
 
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
 import io.argosy.broker.state.command.Release;
 import io.argosy.proto.v1.SettledMessage;
 import java.util.List;
@@ -24,7 +24,7 @@ public interface Inputs {
          */
         record Held(List<Release.Settled> leases, Runnable settled) implements Claim {}
 
-        record Refused(Refusal refusal) implements Claim {}
+        record Refused(BrokerError refusal) implements Claim {}
 
         record NotLeader() implements Claim {}
     }

@@ -1,9 +1,9 @@
 package io.argosy.broker.leader.publish;
 
-import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.state.message.MessageScan;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v2.Code;
 import io.argosy.wire.name.AttributeRules;
 import io.argosy.wire.name.RemotingAttributeRules;
 import io.argosy.wire.name.ShownName;
@@ -30,14 +30,14 @@ final class MessageRules {
      *
      * @param remoting whether a remoting client sent the message
      */
-    static Optional<Refusal> broken(MessageScan message, boolean remoting) {
+    static Optional<BrokerError> broken(MessageScan message, boolean remoting) {
         return body(message)
                 .or(() -> messageId(message))
                 .or(() -> remoting ? brokenRemotingAttributes(message) : brokenAttributes(message))
                 .or(() -> type(message));
     }
 
-    private static Optional<Refusal> brokenRemotingAttributes(MessageScan message) {
+    private static Optional<BrokerError> brokenRemotingAttributes(MessageScan message) {
         // The two separators that each property and the one that each key has in a remoting message are counted, too.
         long bytes = attributeBytes(message) + 2L * message.userPropertyCount() + message.keyCount();
         return RemotingAttributeRules.size(message.topic(), bytes)
@@ -53,49 +53,50 @@ final class MessageRules {
     }
 
     /** The first rule that tag, keys, user properties or message group break. */
-    static Optional<Refusal> brokenAttributes(MessageScan message) {
+    static Optional<BrokerError> brokenAttributes(MessageScan message) {
         return tag(message)
                 .or(() -> keys(message, AttributeRules::key))
                 .or(() -> userProperties(message))
                 .or(() -> messageGroup(message));
     }
 
-    private static Optional<Refusal> body(MessageScan message) {
+    private static Optional<BrokerError> body(MessageScan message) {
         if (message.bodyLength() == 0) {
-            return refusal(Code.MESSAGE_BODY_EMPTY, "the body is empty");
+            return refusal(ErrorCode.MESSAGE_BODY_EMPTY, "the body is empty");
         }
         if (message.bodyLength() > BODY_BYTES_MAX) {
             return refusal(
-                    Code.MESSAGE_BODY_TOO_LARGE,
+                    ErrorCode.MESSAGE_BODY_TOO_LARGE,
                     "the body has " + message.bodyLength() + " bytes, at most " + BODY_BYTES_MAX + " are allowed");
         }
         return Optional.empty();
     }
 
-    private static Optional<Refusal> messageId(MessageScan message) {
+    private static Optional<BrokerError> messageId(MessageScan message) {
         if (blank(message.bytes(), message.messageIdPosition(), message.messageIdLength())) {
-            return refusal(Code.ILLEGAL_MESSAGE_ID, "the message id is blank");
+            return refusal(ErrorCode.ILLEGAL_MESSAGE_ID, "the message id is blank");
         }
         if (message.messageIdLength() > MESSAGE_ID_BYTES_MAX) {
             return refusal(
-                    Code.ILLEGAL_MESSAGE_ID,
+                    ErrorCode.ILLEGAL_MESSAGE_ID,
                     "the message id has " + message.messageIdLength() + " bytes, at most " + MESSAGE_ID_BYTES_MAX
                             + " are allowed");
         }
         return Optional.empty();
     }
 
-    private static Optional<Refusal> tag(MessageScan message) {
+    private static Optional<BrokerError> tag(MessageScan message) {
         return message.tagLength() == 0
                 ? Optional.empty()
                 : AttributeRules.tag(message.tag().orElse("")).map(MessageRules::refusal);
     }
 
-    private static Optional<Refusal> keys(MessageScan message, Function<String, Optional<AttributeRules.Broken>> rule) {
+    private static Optional<BrokerError> keys(
+            MessageScan message, Function<String, Optional<AttributeRules.Broken>> rule) {
         if (message.keyCount() == 0) {
             return Optional.empty();
         }
-        List<Refusal> found = new ArrayList<>(0);
+        List<BrokerError> found = new ArrayList<>(0);
         message.keys((bytes, position, length) -> {
             rule.apply(text(bytes, position, length)).map(MessageRules::refusal).ifPresent(found::add);
             return found.isEmpty();
@@ -103,17 +104,17 @@ final class MessageRules {
         return found.stream().findFirst();
     }
 
-    private static Optional<Refusal> userProperties(MessageScan message) {
+    private static Optional<BrokerError> userProperties(MessageScan message) {
         return AttributeRules.sizes(message.userPropertyCount(), attributeBytes(message))
                 .map(MessageRules::refusal)
                 .or(() -> eachUserProperty(message));
     }
 
-    private static Optional<Refusal> eachUserProperty(MessageScan message) {
+    private static Optional<BrokerError> eachUserProperty(MessageScan message) {
         if (message.userPropertyCount() == 0) {
             return Optional.empty();
         }
-        List<Refusal> found = new ArrayList<>(0);
+        List<BrokerError> found = new ArrayList<>(0);
         message.userProperties((in, keyPosition, keyLength, valuePosition, valueLength) -> {
             AttributeRules.property(text(in, keyPosition, keyLength), text(in, valuePosition, valueLength))
                     .map(MessageRules::refusal)
@@ -123,27 +124,28 @@ final class MessageRules {
         return found.stream().findFirst();
     }
 
-    private static Refusal refusal(AttributeRules.Broken broken) {
-        return new Refusal(broken.code(), broken.reason());
+    private static BrokerError refusal(AttributeRules.Broken broken) {
+        return new BrokerError(ErrorCode.valueOf(broken.code().name()), broken.reason());
     }
 
-    private static Optional<Refusal> messageGroup(MessageScan message) {
+    private static Optional<BrokerError> messageGroup(MessageScan message) {
         Optional<String> group = message.messageGroup();
         if (group.isEmpty() || group.get().isEmpty()) {
             return Optional.empty();
         }
         if (group.get().isBlank() || AttributeRules.hasControlCharacter(group.get())) {
-            return refusal(Code.ILLEGAL_MESSAGE_GROUP, "the message group is blank or contains a control character");
+            return refusal(
+                    ErrorCode.ILLEGAL_MESSAGE_GROUP, "the message group is blank or contains a control character");
         }
         if (group.get().getBytes(StandardCharsets.UTF_8).length > MESSAGE_GROUP_BYTES_MAX) {
             return refusal(
-                    Code.ILLEGAL_MESSAGE_GROUP,
+                    ErrorCode.ILLEGAL_MESSAGE_GROUP,
                     "the message group has more than " + MESSAGE_GROUP_BYTES_MAX + " bytes");
         }
         return Optional.empty();
     }
 
-    private static Optional<Refusal> type(MessageScan message) {
+    private static Optional<BrokerError> type(MessageScan message) {
         int declared = message.messageType();
         int derived = message.derivedType();
         if (declared == MessageScan.TYPE_TRANSACTION && derived == MessageScan.TYPE_NORMAL) {
@@ -151,25 +153,25 @@ final class MessageRules {
         }
         if (declared != MessageScan.TYPE_UNSPECIFIED && declared != derived) {
             return refusal(
-                    Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
+                    ErrorCode.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
                     "declared as " + name(declared) + ", but its fields make it " + name(derived));
         }
         if (derived != MessageScan.TYPE_NORMAL
                 && derived != MessageScan.TYPE_FIFO
                 && derived != MessageScan.TYPE_DELAY
                 && derived != MessageScan.TYPE_TRANSACTION) {
-            return refusal(Code.UNSUPPORTED, "messages of type " + name(derived) + " are not supported yet");
+            return refusal(ErrorCode.UNSUPPORTED, "messages of type " + name(derived) + " are not supported yet");
         }
         return Optional.empty();
     }
 
     /** What the topic says to a message. */
-    static Optional<Refusal> misplaced(boolean hasGroup, TopicView topic) {
+    static Optional<BrokerError> misplaced(boolean hasGroup, TopicView topic) {
         if (hasGroup == topic.isFifo()) {
             return Optional.empty();
         }
         return refusal(
-                Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
+                ErrorCode.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
                 hasGroup
                         ? "topic " + topic.name()
                                 + " accepts only messages without a message group; for ordered messages, run 'argosy topic"
@@ -202,7 +204,7 @@ final class MessageRules {
         return new String(copy, StandardCharsets.UTF_8);
     }
 
-    private static Optional<Refusal> refusal(Code code, String reason) {
-        return Optional.of(new Refusal(code, reason));
+    private static Optional<BrokerError> refusal(ErrorCode code, String reason) {
+        return Optional.of(new BrokerError(code, reason));
     }
 }

@@ -1,9 +1,10 @@
 package io.argosy.broker.leader.publish;
 
-import io.argosy.broker.leader.core.Caller;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.leader.core.Proposals.Outcome;
-import io.argosy.broker.leader.core.Refusal;
 import io.argosy.broker.leader.timer.Delays;
 import io.argosy.broker.state.command.HoldCompact;
 import io.argosy.broker.state.command.PublishMulti;
@@ -16,7 +17,6 @@ import io.argosy.broker.state.message.MessageScan;
 import io.argosy.broker.state.queue.MultiOutcome;
 import io.argosy.broker.state.queue.PublishOutcome;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v2.Code;
 import io.argosy.server.listener.ClientPort;
 import io.argosy.wire.batch.BodyCodec;
 import io.argosy.wire.batch.CompactBatch;
@@ -84,7 +84,7 @@ public final class PublishCompact {
     public void publish(
             Caller caller, String topic, byte[] bytes, int batchAt, int batchBytes, Consumer<Outcome<Long>> listener) {
         ByteBuffer payload = ByteBuffer.wrap(bytes, batchAt, batchBytes).slice();
-        Optional<Refusal> broken =
+        Optional<BrokerError> broken =
                 broken(payload, () -> topics.rejection(caller, topic)).or(() -> tooNew(CompactBatch.of(payload)));
         if (broken.isPresent()) {
             listener.accept(new Outcome.Refused<>(broken.get()));
@@ -149,7 +149,7 @@ public final class PublishCompact {
             }
             ByteBuffer payload = ByteBuffer.wrap(bytes, batchAt, batchBytes).slice();
             // The caller's permission was checked for the whole request.
-            Optional<Refusal> broken = broken(payload, Optional::empty);
+            Optional<BrokerError> broken = broken(payload, Optional::empty);
             if (broken.isPresent()) {
                 listener.accept(new Outcome.Refused<>(broken.get()));
                 return;
@@ -187,49 +187,50 @@ public final class PublishCompact {
     }
 
     /** @param authorization checked before any work that is not proportional to the size of the payload */
-    private static Optional<Refusal> broken(ByteBuffer payload, Supplier<Optional<Refusal>> authorization) {
+    private static Optional<BrokerError> broken(ByteBuffer payload, Supplier<Optional<BrokerError>> authorization) {
         CompactBatch.Checked checked = CompactBatch.check(payload);
         if (checked instanceof CompactBatch.Checked.Broken broken) {
-            return Optional.of(new Refusal(Code.MESSAGE_CORRUPTED, broken.problem()));
+            return Optional.of(new BrokerError(ErrorCode.MESSAGE_CORRUPTED, broken.problem()));
         }
         CompactBatch.Checked.Sound sound = (CompactBatch.Checked.Sound) checked;
         if (sound.shortestBodyBytes() == 0) {
-            return Optional.of(new Refusal(Code.MESSAGE_BODY_EMPTY, "a body is empty"));
+            return Optional.of(new BrokerError(ErrorCode.MESSAGE_BODY_EMPTY, "a body is empty"));
         }
         if (sound.longestBodyBytes() > ClientPort.BODY_BYTES_MAX) {
-            return Optional.of(new Refusal(
-                    Code.MESSAGE_BODY_TOO_LARGE,
+            return Optional.of(new BrokerError(
+                    ErrorCode.MESSAGE_BODY_TOO_LARGE,
                     "a body has " + sound.longestBodyBytes() + " bytes, at most " + ClientPort.BODY_BYTES_MAX
                             + " are allowed"));
         }
         if (payload.remaining() > ClientPort.REQUEST_BYTES_MAX) {
-            return Optional.of(new Refusal(
-                    Code.PAYLOAD_TOO_LARGE,
+            return Optional.of(new BrokerError(
+                    ErrorCode.PAYLOAD_TOO_LARGE,
                     "the batch has " + payload.remaining() + " bytes, at most " + ClientPort.REQUEST_BYTES_MAX
                             + " are allowed"));
         }
         if (sound.batch().hasGroups() && Expansion.bytesMax(sound.batch()) > EXPANDED_BYTES_MAX) {
-            return Optional.of(new Refusal(
-                    Code.PAYLOAD_TOO_LARGE,
+            return Optional.of(new BrokerError(
+                    ErrorCode.PAYLOAD_TOO_LARGE,
                     "as single messages the batch may take " + Expansion.bytesMax(sound.batch()) + " bytes, at most "
                             + EXPANDED_BYTES_MAX + " are allowed with message groups"));
         }
         if (sound.batch().waits()
                 && sound.batch().bornHost().getBytes(StandardCharsets.UTF_8).length > HOST_BYTES_MAX) {
-            return Optional.of(new Refusal(
-                    Code.MESSAGE_PROPERTIES_TOO_LARGE,
+            return Optional.of(new BrokerError(
+                    ErrorCode.MESSAGE_PROPERTIES_TOO_LARGE,
                     "the host name must be at most " + HOST_BYTES_MAX
                             + " bytes in a batch of half or delayed messages"));
         }
         // Checked once, before it is stored: a batch that cannot be decompressed would block all consumers of its
         // queue.
         if (sound.batch().codec() != BodyCodec.NONE) {
-            Optional<Refusal> unauthorized = authorization.get();
+            Optional<BrokerError> unauthorized = authorization.get();
             if (unauthorized.isPresent()) {
                 return unauthorized;
             }
             if (sound.batch().openBodies().isEmpty()) {
-                return Optional.of(new Refusal(Code.MESSAGE_CORRUPTED, "the message bodies cannot be decompressed"));
+                return Optional.of(
+                        new BrokerError(ErrorCode.MESSAGE_CORRUPTED, "the message bodies cannot be decompressed"));
             }
         }
         return sound.batch().hasAttributes() || sound.batch().hasGroups()
@@ -241,13 +242,13 @@ public final class PublishCompact {
      * Clients send the second version once a replica has told them that the group takes it. So this leader was replaced
      * without noticing, and the next one may have stored the batch: the client must ask again, and not give it up.
      */
-    private Optional<Refusal> tooNew(CompactBatch batch) {
+    private Optional<BrokerError> tooNew(CompactBatch batch) {
         return batch.version() == CompactBatch.VERSION
                 ? Optional.empty()
-                : features.lacks(Feature.BATCH_VERSION_2).map(Refusal::later);
+                : features.lacks(Feature.BATCH_VERSION_2).map(BrokerError::later);
     }
 
-    private static Optional<Refusal> brokenAttributes(CompactBatch batch) {
+    private static Optional<BrokerError> brokenAttributes(CompactBatch batch) {
         MessageScan scan = new MessageScan();
         ByteBuffer bytes = batch.bytes();
         CompactCursor cursor = batch.cursor();
@@ -261,15 +262,16 @@ public final class PublishCompact {
                     cursor.propertiesLength(),
                     cursor.systemPosition(),
                     cursor.systemLength())) {
-                return Optional.of(new Refusal(
-                        Code.MESSAGE_CORRUPTED, "attributes of message " + cursor.ordinal() + ": " + scan.problem()));
+                return Optional.of(new BrokerError(
+                        ErrorCode.MESSAGE_CORRUPTED,
+                        "attributes of message " + cursor.ordinal() + ": " + scan.problem()));
             }
             if (batch.hasGroups() ? scan.groupHash() == 0 : scan.messageGroup().isPresent()) {
-                return Optional.of(new Refusal(
-                        Code.MESSAGE_CORRUPTED,
+                return Optional.of(new BrokerError(
+                        ErrorCode.MESSAGE_CORRUPTED,
                         "message " + cursor.ordinal() + " and its batch do not agree whether it has a message group"));
             }
-            Optional<Refusal> refusal = MessageRules.brokenAttributes(scan);
+            Optional<BrokerError> refusal = MessageRules.brokenAttributes(scan);
             if (refusal.isPresent()) {
                 return refusal;
             }
@@ -277,7 +279,7 @@ public final class PublishCompact {
         return Optional.empty();
     }
 
-    private Optional<Refusal> mayNotWait(CompactBatch batch) {
+    private Optional<BrokerError> mayNotWait(CompactBatch batch) {
         if (!batch.waits()) {
             return Optional.empty();
         }
@@ -311,9 +313,9 @@ public final class PublishCompact {
     }
 
     /** A producer has one batch under way to a queue: it waits for this answer only if another one has its number. */
-    private static Refusal overtaken() {
-        return new Refusal(
-                Code.ILLEGAL_MESSAGE_ID,
+    private static BrokerError overtaken() {
+        return new BrokerError(
+                ErrorCode.ILLEGAL_MESSAGE_ID,
                 "the batch was not stored: the queue already has a batch with a higher sequence number"
                         + " from the same producer. Unless this is a late retry, another producer uses the same"
                         + " producer ID: close this producer and create a new one");
@@ -324,14 +326,14 @@ public final class PublishCompact {
             return new Outcome.Refused<>(overtaken());
         }
         if (outcome instanceof PublishOutcome.Misplaced) {
-            return new Outcome.Refused<>(new Refusal(
-                    Code.ILLEGAL_MESSAGE_GROUP,
+            return new Outcome.Refused<>(new BrokerError(
+                    ErrorCode.ILLEGAL_MESSAGE_GROUP,
                     "the message groups of the batch do not belong to that queue of topic " + topic.name()
                             + "; send the messages individually"));
         }
         return outcome instanceof PublishOutcome.NoSuchQueue
-                ? new Outcome.Refused<>(new Refusal(
-                        Code.TOPIC_NOT_FOUND,
+                ? new Outcome.Refused<>(new BrokerError(
+                        ErrorCode.TOPIC_NOT_FOUND,
                         "topic " + topic.name() + " has no such queue; it has " + topic.queueCount()
                                 + " unless it was deleted just now"))
                 : new Outcome.Done<>(outcome.offset(0));

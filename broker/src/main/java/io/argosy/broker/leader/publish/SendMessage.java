@@ -2,18 +2,19 @@ package io.argosy.broker.leader.publish;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.LeaderCall;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.leader.core.Proposals.Outcome;
-import io.argosy.broker.leader.core.Refusal;
-import io.argosy.broker.leader.core.ResponseSink;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.publish.SharedEntries.Producer;
 import io.argosy.broker.leader.publish.SharedEntries.Share;
 import io.argosy.broker.leader.publish.SharedEntries.Way;
 import io.argosy.broker.leader.timer.Delays;
 import io.argosy.broker.leader.timer.RecallHandle;
+import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.command.Until;
@@ -21,7 +22,6 @@ import io.argosy.broker.state.message.MessageScan;
 import io.argosy.broker.state.pending.WaitingMessages;
 import io.argosy.broker.state.queue.PublishOutcome;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v2.Code;
 import io.argosy.raft.Entry;
 import io.argosy.server.listener.ClientPort;
 import io.argosy.server.remoting.TopicNumbers;
@@ -110,9 +110,9 @@ public final class SendMessage implements LeaderCall {
         }
 
         void start() {
-            Optional<Refusal> refusal = readEnvelope().or(this::readRequest);
+            Optional<BrokerError> refusal = readEnvelope().or(this::readRequest);
             if (refusal.isPresent()) {
-                sink.refuse(refusal.get());
+                sink.reject(refusal.get());
             } else if (allRefused()) {
                 answer();
             } else {
@@ -123,7 +123,7 @@ public final class SendMessage implements LeaderCall {
         // ---- reading ----
 
         /** Reads the sender, which follows the messages, and counts the messages before any object is created for them. */
-        private Optional<Refusal> readEnvelope() {
+        private Optional<BrokerError> readEnvelope() {
             int count = 0;
             try {
                 CodedInputStream in = request.newCodedInput();
@@ -139,14 +139,14 @@ public final class SendMessage implements LeaderCall {
                 return corrupted(NOT_PROTOBUF);
             }
             return count > ClientPort.MESSAGES_MAX
-                    ? Optional.of(new Refusal(
-                            Code.PAYLOAD_TOO_LARGE,
+                    ? Optional.of(new BrokerError(
+                            ErrorCode.PAYLOAD_TOO_LARGE,
                             "the request has more than " + ClientPort.MESSAGES_MAX + " messages; send smaller batches"))
                     : Optional.empty();
         }
 
         /** Finds and checks the messages; what concerns one message alone is noted with it. */
-        private Optional<Refusal> readRequest() {
+        private Optional<BrokerError> readRequest() {
             MessageScan scan = new MessageScan();
             int start = bytes.position();
             int topicPosition = 0;
@@ -182,8 +182,8 @@ public final class SendMessage implements LeaderCall {
             return messages.isEmpty() ? corrupted("the request has no message") : Optional.empty();
         }
 
-        private Optional<Refusal> corrupted(String reason) {
-            return Optional.of(new Refusal(Code.MESSAGE_CORRUPTED, reason));
+        private Optional<BrokerError> corrupted(String reason) {
+            return Optional.of(new BrokerError(ErrorCode.MESSAGE_CORRUPTED, reason));
         }
 
         private boolean allRefused() {
@@ -242,11 +242,11 @@ public final class SendMessage implements LeaderCall {
         }
 
         /** A remoting producer can rely on its queue for ordering, so its message must not go to another queue. */
-        private Optional<Refusal> missingQueue(SentMessage message, TopicView topic) {
+        private Optional<BrokerError> missingQueue(SentMessage message, TopicView topic) {
             return sender == 0 || message.isOrdered() || message.queueId <= 0 || topic.hasQueue(message.queueId)
                     ? Optional.empty()
-                    : Optional.of(new Refusal(
-                            Code.NOT_FOUND,
+                    : Optional.of(new BrokerError(
+                            ErrorCode.NOT_FOUND,
                             "topic " + topic.name() + " has no queue " + message.queueId + "; its queues are 0 to "
                                     + (topic.queueCount() - 1)));
         }
@@ -364,14 +364,14 @@ public final class SendMessage implements LeaderCall {
             } else if (outcome instanceof Outcome.Unknown) {
                 unknown = true;
             } else if (outcome instanceof Outcome.Later<?> busy) {
-                refuse(concerned, Refusal.later(busy.reason() + RETRY_AFTER));
+                refuse(concerned, BrokerError.later(busy.reason() + RETRY_AFTER));
             } else {
                 refuse(concerned, outcome.refusal().orElseThrow());
             }
         }
 
         /** Those that are not refused already. */
-        private static void refuse(List<SentMessage> concerned, Refusal refusal) {
+        private static void refuse(List<SentMessage> concerned, BrokerError refusal) {
             for (SentMessage message : concerned) {
                 if (!message.isRefused()) {
                     message.refusal = Optional.of(refusal);

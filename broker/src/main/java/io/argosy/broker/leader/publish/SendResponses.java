@@ -3,7 +3,8 @@ package io.argosy.broker.leader.publish;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
-import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
 import io.argosy.wire.batch.GroupQueues;
@@ -140,10 +141,12 @@ final class SendResponses {
     }
 
     private static Code code(SentMessage message) {
-        return message.refusal.isPresent() ? message.refusal.get().code() : Code.OK;
+        return message.refusal.isPresent()
+                ? ErrorStatuses.code(message.refusal.get().code())
+                : Code.OK;
     }
 
-    private static Status status(Refusal refusal) {
-        return Statuses.of(refusal.code(), refusal.text());
+    private static Status status(BrokerError refusal) {
+        return ErrorStatuses.of(refusal);
     }
 }

@@ -1,12 +1,13 @@
 package io.argosy.broker.leader.publish;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.LeaderCall;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.leader.core.Proposals.Outcome;
-import io.argosy.broker.leader.core.Refusal;
-import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.Release;
@@ -19,7 +20,6 @@ import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.SendTogetherRequest;
 import io.argosy.proto.v1.SendTogetherResponse;
 import io.argosy.proto.v1.StoredPlace;
-import io.argosy.proto.v2.Code;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.Statuses;
 import java.nio.ByteBuffer;
@@ -65,7 +65,7 @@ public final class SendTogether implements LeaderCall.OfRequest<SendTogetherRequ
     @Override
     public void handle(CallContext context, SendTogetherRequest request, ResponseSink sink) {
         Sending sending = new Sending(request, context, sink);
-        sending.read().ifPresentOrElse(sink::refuse, sending::findTopics);
+        sending.read().ifPresentOrElse(sink::reject, sending::findTopics);
     }
 
     private static void answer(ResponseSink sink, SendTogetherResponse.Builder response) {
@@ -87,19 +87,20 @@ public final class SendTogether implements LeaderCall.OfRequest<SendTogetherRequ
             this.sink = sink;
         }
 
-        Optional<Refusal> read() {
+        Optional<BrokerError> read() {
             Optional<String> lacking = features.lacks(Feature.TOGETHER);
             if (lacking.isPresent()) {
-                return refusal(Code.UNSUPPORTED, lacking.get());
+                return refusal(ErrorCode.UNSUPPORTED, lacking.get());
             }
             int count = request.getMessagesCount();
             if (count == 0 || count > PublishBatch.MESSAGES_MAX) {
                 return refusal(
-                        Code.BAD_REQUEST,
+                        ErrorCode.BAD_REQUEST,
                         count + " messages, but an atomic send must have 1 to " + PublishBatch.MESSAGES_MAX);
             }
             if (request.getQueueIdsCount() != 0 && request.getQueueIdsCount() != count) {
-                return refusal(Code.BAD_REQUEST, request.getQueueIdsCount() + " queues for " + count + " messages");
+                return refusal(
+                        ErrorCode.BAD_REQUEST, request.getQueueIdsCount() + " queues for " + count + " messages");
             }
             MessageScan scan = new MessageScan();
             Set<String> ids = new HashSet<>();
@@ -108,18 +109,19 @@ public final class SendTogether implements LeaderCall.OfRequest<SendTogetherRequ
                 ByteString encoded = request.getMessages(i).toByteString();
                 ByteBuffer view = encoded.asReadOnlyByteBuffer();
                 if (!scan.scan(view, view.position(), encoded.size())) {
-                    return refusal(Code.MESSAGE_CORRUPTED, "message " + i + ": " + scan.problem());
+                    return refusal(ErrorCode.MESSAGE_CORRUPTED, "message " + i + ": " + scan.problem());
                 }
                 SentMessage message =
                         new SentMessage(scan, i, Namespaces.join(context.namespace(), scan.topic()), false);
-                Optional<Refusal> broken = message.refusal.or(() -> untimely(message));
+                Optional<BrokerError> broken = message.refusal.or(() -> untimely(message));
                 if (broken.isPresent()) {
                     return refusal(
                             broken.get().code(),
                             "message " + i + ": " + broken.get().text());
                 }
                 if (!ids.add(message.id())) {
-                    return refusal(Code.ILLEGAL_MESSAGE_ID, "message " + i + " has the same id as another message");
+                    return refusal(
+                            ErrorCode.ILLEGAL_MESSAGE_ID, "message " + i + " has the same id as another message");
                 }
                 message.queueId = request.getQueueIdsCount() == 0 ? -1 : request.getQueueIds(i);
                 bytes += message.length;
@@ -128,27 +130,27 @@ public final class SendTogether implements LeaderCall.OfRequest<SendTogetherRequ
             return bytes <= BYTES_MAX
                     ? Optional.empty()
                     : refusal(
-                            Code.PAYLOAD_TOO_LARGE,
+                            ErrorCode.PAYLOAD_TOO_LARGE,
                             "the messages have " + bytes + " bytes, at most " + BYTES_MAX
                                     + " are allowed in an atomic send");
         }
 
-        private static Optional<Refusal> untimely(SentMessage message) {
+        private static Optional<BrokerError> untimely(SentMessage message) {
             return message.until.isPresent()
-                    ? refusal(Code.UNSUPPORTED, "an atomic send cannot contain a delayed or transactional message")
+                    ? refusal(ErrorCode.UNSUPPORTED, "an atomic send cannot contain a delayed or transactional message")
                     : Optional.empty();
         }
 
-        private static Optional<Refusal> refusal(Code code, String reason) {
-            return Optional.of(new Refusal(code, reason));
+        private static Optional<BrokerError> refusal(ErrorCode code, String reason) {
+            return Optional.of(new BrokerError(code, reason));
         }
 
         void findTopics() {
             Set<String> names = new HashSet<>();
             messages.forEach(message -> names.add(message.topicName));
             if (names.size() > TOPICS_MAX) {
-                sink.refuse(
-                        Code.BAD_REQUEST,
+                sink.reject(
+                        ErrorCode.BAD_REQUEST,
                         names.size() + " topics, at most " + TOPICS_MAX + " are allowed in an atomic send");
                 return;
             }
@@ -176,9 +178,9 @@ public final class SendTogether implements LeaderCall.OfRequest<SendTogetherRequ
             for (SentMessage message : messages) {
                 TopicView topic =
                         Optional.ofNullable(topics.get(message.topicName)).orElseThrow();
-                Optional<Refusal> misplaced = MessageRules.misplaced(message.isOrdered(), topic);
+                Optional<BrokerError> misplaced = MessageRules.misplaced(message.isOrdered(), topic);
                 if (misplaced.isPresent()) {
-                    sink.refuse(misplaced.get());
+                    sink.reject(misplaced.get());
                     return;
                 }
                 message.topicId = topic.topicId();
@@ -199,7 +201,7 @@ public final class SendTogether implements LeaderCall.OfRequest<SendTogetherRequ
                 if (claim instanceof Inputs.Claim.Held held) {
                     propose(held.leases(), held.settled());
                 } else if (claim instanceof Inputs.Claim.Refused refused) {
-                    sink.refuse(refused.refusal());
+                    sink.reject(refused.refusal());
                 } else {
                     sink.notLeader();
                 }
@@ -244,15 +246,15 @@ public final class SendTogether implements LeaderCall.OfRequest<SendTogetherRequ
                     stored(placed.slots());
                 }
                 case NO_CAUSE ->
-                    sink.refuse(
-                            Code.INVALID_RECEIPT_HANDLE,
+                    sink.reject(
+                            ErrorCode.INVALID_RECEIPT_HANDLE,
                             "nothing was stored: a message to acknowledge is no longer held by this consumer; it will"
                                     + " be redelivered, or another consumer already has it");
                 case NO_SUCH_QUEUE ->
-                    sink.refuse(Code.TOPIC_NOT_FOUND, "nothing was stored: a topic was deleted just now");
+                    sink.reject(ErrorCode.TOPIC_NOT_FOUND, "nothing was stored: a topic was deleted just now");
                 case SOME_STORED ->
-                    sink.refuse(
-                            Code.ILLEGAL_MESSAGE_ID,
+                    sink.reject(
+                            ErrorCode.ILLEGAL_MESSAGE_ID,
                             "nothing was stored: some of the messages have ids that were used a moment ago");
             }
         }

@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.publish;
 
-import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.state.command.Until;
 import io.argosy.broker.state.message.MessageScan;
 import io.argosy.broker.state.message.SystemFields;
@@ -33,7 +33,7 @@ final class SentMessage {
     Optional<Until> until;
 
     /** Empty if it is stored in the end. */
-    Optional<Refusal> refusal;
+    Optional<BrokerError> refusal;
 
     /** In its queue. */
     long offset;

@@ -1,10 +1,11 @@
 package io.argosy.broker.leader.publish;
 
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.leader.core.Caller;
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.leader.core.Proposals.Outcome;
-import io.argosy.broker.leader.core.Refusal;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.core.TopicUse.Use;
 import io.argosy.broker.state.command.Command;
@@ -19,7 +20,6 @@ import io.argosy.broker.state.topic.TopicOutcome;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.broker.state.topic.Topics.AutoCreate;
-import io.argosy.proto.v2.Code;
 import io.argosy.wire.access.Right.Resource;
 import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
@@ -103,11 +103,11 @@ public final class TopicDoor {
     }
 
     /** Returns why the caller may not send to the topic. Unlike {@link #find}, this creates no topic. */
-    Optional<Refusal> rejection(Caller caller, String name) {
+    Optional<BrokerError> rejection(Caller caller, String name) {
         try {
             var unused = uses.find(caller, Use.WRITE, name);
             return Optional.empty();
-        } catch (Refusal refusal) {
+        } catch (BrokerError refusal) {
             return Optional.of(refusal);
         }
     }
@@ -120,7 +120,7 @@ public final class TopicDoor {
                     ? Optional.empty()
                     : uses.find(caller, Use.WRITE, name)
                             .filter(topic -> open(topic).isDone());
-        } catch (Refusal refusal) {
+        } catch (BrokerError refusal) {
             return Optional.empty();
         }
     }
@@ -150,7 +150,7 @@ public final class TopicDoor {
         Optional<TopicView> topic;
         try {
             topic = uses.find(caller, Use.WRITE, name);
-        } catch (Refusal refusal) {
+        } catch (BrokerError refusal) {
             listener.accept(new Outcome.Refused<>(refusal));
             return;
         }
@@ -161,8 +161,8 @@ public final class TopicDoor {
         } else if (autoCreate.enabled() && ResourceNames.creatableBySend(name)) {
             elsewhere.whyNotHere(name, reason -> {
                 if (reason.isPresent()) {
-                    listener.accept(new Outcome.Refused<>(new Refusal(
-                            Code.TOPIC_NOT_FOUND, "topic " + name + " is not hosted here: " + reason.get())));
+                    listener.accept(new Outcome.Refused<>(new BrokerError(
+                            ErrorCode.TOPIC_NOT_FOUND, "topic " + name + " is not hosted here: " + reason.get())));
                 } else {
                     create(caller, name, queueCount, type, listener);
                 }
@@ -199,7 +199,7 @@ public final class TopicDoor {
 
     private void create(
             Caller caller, String name, int queueCount, TopicType type, Consumer<Outcome<TopicView>> listener) {
-        Optional<Refusal> overQuota = uses.reserve(caller::identity, Resource.TOPIC, name);
+        Optional<BrokerError> overQuota = uses.reserve(caller::identity, Resource.TOPIC, name);
         if (overQuota.isPresent()) {
             listener.accept(new Outcome.Refused<>(overQuota.get()));
             return;
@@ -214,8 +214,8 @@ public final class TopicDoor {
                     }
                     return result instanceof TopicOutcome.Exists exists
                             ? open(exists.topic())
-                            : new Outcome.Refused<>(new Refusal(
-                                    Code.FORBIDDEN,
+                            : new Outcome.Refused<>(new BrokerError(
+                                    ErrorCode.FORBIDDEN,
                                     "topic " + name + " cannot be created: the group has too many queues"));
                 })));
     }

@@ -1,8 +1,8 @@
 package io.argosy.broker.leader.quota;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.leader.core.ForwardingSink;
-import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.protocol.rocketmq.ForwardingSink;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import java.util.function.LongSupplier;
 
 /** Counts the messages of an answer for their user. */

@@ -1,9 +1,9 @@
 package io.argosy.broker.leader.quota;
 
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
 import io.argosy.broker.leader.access.ClientRights;
 import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.leader.core.Caller;
-import io.argosy.broker.leader.core.Refusal;
 import io.argosy.broker.state.group.AppliedProgress;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.broker.state.topic.Topics;
@@ -49,12 +49,12 @@ public final class CreationQuotas implements Access {
     }
 
     @Override
-    public Refusal refusal(Caller caller, Right missing) {
+    public BrokerError refusal(Caller caller, Right missing) {
         return rights.refusal(caller, missing);
     }
 
     @Override
-    public Optional<Refusal> reserve(Supplier<Identity> identity, Resource resource, String name) {
+    public Optional<BrokerError> reserve(Supplier<Identity> identity, Resource resource, String name) {
         Optional<UserQuota> own = quotas.of(identity);
         if (own.isEmpty()) {
             return Optional.empty();

@@ -2,13 +2,13 @@ package io.argosy.broker.leader.quota;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.ClientCall;
-import io.argosy.broker.leader.core.LeaderCall;
-import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.quota.UserQuota.UsedUp;
-import io.argosy.proto.v2.Code;
+import io.argosy.broker.protocol.rocketmq.ClientCall;
+import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -81,7 +81,7 @@ public final class LimitedCalls {
         if (usedUp.isPresent()
                 && (usedUp.get().nanos() > patienceNanos(context, nowNanos)
                         || !quota.mayWait(request.size(), waitingBytesMax))) {
-            sink.refuse(quota.refuse(usedUp.get().quota()));
+            sink.reject(quota.refuse(usedUp.get().quota()));
             return;
         }
         // Before the wait: the next one waits for this one, too, and so they keep their order.
@@ -119,7 +119,7 @@ public final class LimitedCalls {
     private void fetchLater(UserQuota quota, UsedUp usedUp, long endNanos, Runnable serve, ResponseSink sink) {
         long leftNanos = endNanos - timers.nanoTime();
         if (leftNanos <= 0) {
-            sink.refuse(quota.refuse(usedUp.quota()));
+            sink.reject(quota.refuse(usedUp.quota()));
             return;
         }
         timers.schedule(Math.min(usedUp.nanos(), leftNanos), () -> {
@@ -140,7 +140,7 @@ public final class LimitedCalls {
             call.handle(context, request, sink);
         } catch (RuntimeException e) {
             log.error("throttled leader request failed clientId={}", context.clientId(), e);
-            sink.refuse(Code.INTERNAL_ERROR, "see the server's log");
+            sink.reject(ErrorCode.INTERNAL_ERROR, "see the server's log");
         }
     }
 

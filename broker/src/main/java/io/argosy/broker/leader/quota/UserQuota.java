@@ -1,8 +1,8 @@
 package io.argosy.broker.leader.quota;
 
-import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.quota.QuotaMeter.Counts;
-import io.argosy.proto.v2.Code;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.wire.access.Quota;
 import java.util.EnumMap;
@@ -59,10 +59,10 @@ public final class UserQuota {
     }
 
     /** Rejects a new topic or consumer group. A retry does not help, so the status differs from {@link #refuse}. */
-    Refusal refuseCreation(Quota quota, String what) {
+    BrokerError refuseCreation(Quota quota, String what) {
         count(quota).refused().run();
-        return new Refusal(
-                Code.FORBIDDEN,
+        return new BrokerError(
+                ErrorCode.FORBIDDEN,
                 what + " cannot be created: user '" + user + "' has reached its quota " + quota.text(limit(quota))
                         + "; delete unused ones, or ask an operator to run 'argosy user alter " + user + " --"
                         + quota.label() + " N'");
@@ -152,10 +152,10 @@ public final class UserQuota {
     }
 
     /** Something is refused because of this quota. */
-    public Refusal refuse(Quota quota) {
+    public BrokerError refuse(Quota quota) {
         count(quota).refused().run();
-        return new Refusal(
-                Code.TOO_MANY_REQUESTS,
+        return new BrokerError(
+                ErrorCode.TOO_MANY_REQUESTS,
                 "user '" + user + "' " + Quota.USED_UP + " " + quota.text(limits.getOrDefault(quota, 0L))
                         + "; try later, or an operator raises it with 'argosy user alter " + user + " --"
                         + quota.label() + " N'");

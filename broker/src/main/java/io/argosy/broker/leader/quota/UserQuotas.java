@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.quota;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.argosy.broker.leader.core.Caller;
+import io.argosy.broker.api.Caller;
 import io.argosy.broker.state.command.ReplaceSettings;
 import io.argosy.broker.state.settings.SharedSettings;
 import io.argosy.proto.v1.AccessMode;

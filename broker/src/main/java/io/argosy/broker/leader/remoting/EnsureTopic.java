@@ -1,16 +1,16 @@
 package io.argosy.broker.leader.remoting;
 
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.LeaderCall;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Proposals.Outcome;
-import io.argosy.broker.leader.core.Refusal;
-import io.argosy.broker.leader.core.ResponseSink;
 import io.argosy.broker.leader.publish.TopicDoor;
+import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.EnsureTopicRequest;
 import io.argosy.proto.v1.EnsureTopicResponse;
-import io.argosy.proto.v2.Code;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.Statuses;
 
@@ -34,17 +34,18 @@ public final class EnsureTopic implements LeaderCall.OfRequest<EnsureTopicReques
         String name = request.getTopic().getName();
         int queueCount = request.getQueueCount();
         if (queueCount < 1 || queueCount > QUEUES_MAX) {
-            throw new Refusal(Code.BAD_REQUEST, "a producer can create a topic with 1 to " + QUEUES_MAX + " queues");
+            throw new BrokerError(
+                    ErrorCode.BAD_REQUEST, "a producer can create a topic with 1 to " + QUEUES_MAX + " queues");
         }
         if (!ResourceNames.creatableBySend(name)) {
-            throw new Refusal(Code.ILLEGAL_TOPIC, "only the broker creates retry and dead-letter topics");
+            throw new BrokerError(ErrorCode.ILLEGAL_TOPIC, "only the broker creates retry and dead-letter topics");
         }
         topics.find(context, name, TopicType.NORMAL, queueCount, outcome -> {
             if (!(outcome instanceof Outcome.Done<TopicView> found)) {
                 outcome.end(sink);
             } else if (found.result().queueCount() != queueCount) {
-                sink.refuse(
-                        Code.BAD_REQUEST,
+                sink.reject(
+                        ErrorCode.BAD_REQUEST,
                         "topic " + name + " already exists with "
                                 + found.result().queueCount() + " queues, and a producer cannot change that");
             } else {

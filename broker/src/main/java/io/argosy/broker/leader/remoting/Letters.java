@@ -2,13 +2,14 @@ package io.argosy.broker.leader.remoting;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.LeaderCall;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Proposals;
-import io.argosy.broker.leader.core.Refusal;
-import io.argosy.broker.leader.core.ResponseSink;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.publish.WriteGate;
+import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
@@ -18,7 +19,6 @@ import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.BuryCopyRequest;
 import io.argosy.proto.v1.BuryCopyResponse;
-import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.DeadLetterQueue;
 import io.argosy.proto.v2.Message;
 import io.argosy.wire.batch.BytesHash;
@@ -63,13 +63,13 @@ public final class Letters implements LeaderCall.OfRequest<BuryCopyRequest> {
         String group = uses.group(context, request.getGroup().getName());
         String name = ResourceNames.DEAD_LETTER_PREFIX + group;
         gate.closed().ifPresent(reason -> {
-            throw Refusal.later(reason);
+            throw BrokerError.later(reason);
         });
         Message letter;
         try {
             letter = letter(request, group, name);
         } catch (InvalidProtocolBufferException e) {
-            throw new Refusal(Code.MESSAGE_CORRUPTED, "the message cannot be read: " + e.getMessage());
+            throw new BrokerError(ErrorCode.MESSAGE_CORRUPTED, "the message cannot be read: " + e.getMessage());
         }
         ClientHash sender = ClientHash.of(context.client() + '#' + request.getSender());
         Optional<TopicView> letters = topics.topic(name);
@@ -85,8 +85,8 @@ public final class Letters implements LeaderCall.OfRequest<BuryCopyRequest> {
             } else if (created.isPresent()) {
                 store(created.get(), letter, sender, sink);
             } else {
-                sink.refuse(
-                        Code.FORBIDDEN,
+                sink.reject(
+                        ErrorCode.FORBIDDEN,
                         "topic " + name
                                 + " cannot be created: the broker group has reached its maximum number of queues");
             }
@@ -127,7 +127,7 @@ public final class Letters implements LeaderCall.OfRequest<BuryCopyRequest> {
     private void store(TopicView letters, Message letter, ClientHash sender, ResponseSink sink) {
         Optional<String> full = gate.closed(letters);
         if (full.isPresent()) {
-            sink.refuse(Refusal.later(full.get()));
+            sink.reject(BrokerError.later(full.get()));
             return;
         }
         ByteString bytes = letter.toByteString();
@@ -139,7 +139,7 @@ public final class Letters implements LeaderCall.OfRequest<BuryCopyRequest> {
             if (!(outcome instanceof Proposals.Outcome.Done<PublishOutcome> done)) {
                 failed(outcome, sink);
             } else if (done.result() instanceof PublishOutcome.NoSuchQueue) {
-                sink.refuse(TopicUse.missing(letters.name()));
+                sink.reject(TopicUse.missing(letters.name()));
             } else {
                 sink.next(BuryCopyResponse.newBuilder()
                         .setStatus(Statuses.OK)
@@ -152,7 +152,7 @@ public final class Letters implements LeaderCall.OfRequest<BuryCopyRequest> {
 
     private static void failed(Proposals.Outcome<?> outcome, ResponseSink sink) {
         if (outcome instanceof Proposals.Outcome.Later<?> busy) {
-            sink.refuse(Refusal.later(busy.reason()));
+            sink.reject(BrokerError.later(busy.reason()));
         } else if (outcome instanceof Proposals.Outcome.Unknown) {
             sink.outcomeUnknown();
         } else {

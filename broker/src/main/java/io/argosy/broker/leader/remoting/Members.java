@@ -1,16 +1,16 @@
 package io.argosy.broker.leader.remoting;
 
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.LeaderCall;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.Refusal;
-import io.argosy.broker.leader.core.ResponseSink;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.core.TopicUse;
+import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.proto.v1.SoughtPlaces;
 import io.argosy.proto.v1.WatchMembersRequest;
 import io.argosy.proto.v1.WatchMembersResponse;
-import io.argosy.proto.v2.Code;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.wire.protocol.Statuses;
 import java.time.Duration;
@@ -127,15 +127,16 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
                         .filter(known -> known.places.containsKey(request.getConnection()))
                         .isEmpty();
         if (waitingSlots.of(user).isFull() || (joins && connectionSlots.of(user).isFull())) {
-            sink.refuse(new Refusal(
-                    Code.TOO_MANY_REQUESTS,
+            sink.reject(new BrokerError(
+                    ErrorCode.TOO_MANY_REQUESTS,
                     "the broker group has reached its maximum number of remoting consumers, or this user's share of"
                             + " that number: close some"));
             return;
         }
         if (request.getMember().isEmpty() && !groups.containsKey(name) && timers.nanoTime() - settledNanos < 0) {
             // A consumer that does not find itself in the list would stop reading; without one it goes on.
-            sink.refuse(new Refusal(Code.HA_NOT_AVAILABLE, "the new leader does not know the members yet; try again"));
+            sink.reject(new BrokerError(
+                    ErrorCode.HA_NOT_AVAILABLE, "the new leader does not know the members yet; try again"));
             return;
         }
         Group group = groups.computeIfAbsent(name, Group::new);
@@ -143,7 +144,8 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
                 && group.membership.isDivided()
                 && group.membership.idOf(context.client()).isEmpty()) {
             // The client keeps its queues after an error. With the list of another set, it would drop them.
-            sink.refuse(new Refusal(Code.HA_NOT_AVAILABLE, "the consumer has not sent a heartbeat yet; try again"));
+            sink.reject(new BrokerError(
+                    ErrorCode.HA_NOT_AVAILABLE, "the consumer has not sent a heartbeat yet; try again"));
             return;
         }
         if (!request.getMember().isEmpty()) {

@@ -1,11 +1,11 @@
 package io.argosy.broker.leader.remoting;
 
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.LeaderCall;
+import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.ResponseSink;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.core.TopicUse;
+import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ClassicQueue;
 import io.argosy.proto.v1.LockQueuesRequest;

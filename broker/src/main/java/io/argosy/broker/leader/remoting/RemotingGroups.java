@@ -2,8 +2,8 @@ package io.argosy.broker.leader.remoting;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.consume.RemotingConsumers;
-import io.argosy.broker.leader.core.CallContext;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.state.filter.Filter;
 import io.argosy.broker.state.group.QueueRef;

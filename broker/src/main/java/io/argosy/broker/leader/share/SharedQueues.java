@@ -1,18 +1,18 @@
 package io.argosy.broker.leader.share;
 
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.LeaderCall;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.Refusal;
-import io.argosy.broker.leader.core.ResponseSink;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.core.TopicUse.Use;
+import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.broker.state.topic.Topics;
 import io.argosy.proto.v1.ShareQueuesRequest;
 import io.argosy.proto.v1.ShareQueuesResponse;
-import io.argosy.proto.v2.Code;
 import io.argosy.wire.protocol.Statuses;
 import java.time.Duration;
 import java.util.BitSet;
@@ -111,7 +111,8 @@ public final class SharedQueues implements LeaderCall.OfRequest<ShareQueuesReque
         uses.group(context, asked.getGroup());
         uses.find(context, Use.READ, asked.getTopic());
         if (asked.getMember().isBlank() || asked.getMember().length() > MEMBER_CHARS_MAX) {
-            throw new Refusal(Code.BAD_REQUEST, "the member needs a name of 1 to " + MEMBER_CHARS_MAX + " characters");
+            throw new BrokerError(
+                    ErrorCode.BAD_REQUEST, "the member needs a name of 1 to " + MEMBER_CHARS_MAX + " characters");
         }
         Runnable serve = () -> soon(() -> serve(context, asked, sink));
         if (asked.getLeaving()) {
@@ -142,7 +143,7 @@ public final class SharedQueues implements LeaderCall.OfRequest<ShareQueuesReque
         if (known == null || !known.has(asked.getMember())) {
             Optional<String> full = full(key, user, known == null ? 0 : known.size());
             if (full.isPresent()) {
-                sink.refuse(Code.TOO_MANY_REQUESTS, full.get());
+                sink.reject(ErrorCode.TOO_MANY_REQUESTS, full.get());
                 return;
             }
         }

@@ -1,11 +1,11 @@
 package io.argosy.broker.leader.timer;
 
-import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.state.command.Until;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.pending.WaitingMessages;
-import io.argosy.proto.v2.Code;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -72,24 +72,24 @@ public final class Delays {
     }
 
     /** Why no message may wait now. */
-    Optional<Refusal> closed() {
+    Optional<BrokerError> closed() {
         Optional<String> lacks = features.lacks(Feature.DELAY);
         if (lacks.isPresent()) {
-            return Optional.of(new Refusal(Code.UNSUPPORTED, lacks.get()));
+            return Optional.of(new BrokerError(ErrorCode.UNSUPPORTED, lacks.get()));
         }
         WaitingMessages.Totals totals = waiting.totals();
         return totals.messages() >= messagesMax || totals.bytes() >= bytesMax
-                ? Optional.of(new Refusal(
-                        Code.TOO_MANY_REQUESTS,
+                ? Optional.of(new BrokerError(
+                        ErrorCode.TOO_MANY_REQUESTS,
                         totals.messages() + " delayed messages are pending, which is the limit"))
                 : Optional.empty();
     }
 
     /** Why no message may wait for that. */
-    public Optional<Refusal> problem(Until until, long nowMillis) {
+    public Optional<BrokerError> problem(Until until, long nowMillis) {
         return until instanceof Until.Time time && time.millis() > nowMillis + MAX.toMillis()
-                ? Optional.of(new Refusal(
-                        Code.ILLEGAL_DELIVERY_TIME,
+                ? Optional.of(new BrokerError(
+                        ErrorCode.ILLEGAL_DELIVERY_TIME,
                         "the delivery time must be at most " + MAX.toDays() + " days from now"))
                 : closed();
     }

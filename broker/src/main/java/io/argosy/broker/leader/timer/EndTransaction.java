@@ -1,11 +1,11 @@
 package io.argosy.broker.leader.timer;
 
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.Caller;
-import io.argosy.broker.leader.core.LeaderCall;
-import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Caller;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.timer.TransactionEnds.Ended;
+import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.EndTransactionRequest;
 import io.argosy.proto.v2.EndTransactionResponse;

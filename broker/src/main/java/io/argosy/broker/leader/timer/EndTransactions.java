@@ -1,14 +1,14 @@
 package io.argosy.broker.leader.timer;
 
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.LeaderCall;
-import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.timer.TransactionEnds.Ended;
+import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.proto.v1.EndTransactionsRequest;
 import io.argosy.proto.v1.EndTransactionsResponse;
 import io.argosy.proto.v1.FailedEnd;
 import io.argosy.proto.v1.TicketRun;
-import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
 import io.argosy.wire.protocol.Statuses;
 import java.util.Arrays;
@@ -35,12 +35,14 @@ public record EndTransactions(EndTransaction single) implements LeaderCall.OfReq
                         .mapToLong(run -> Integer.toUnsignedLong(run.getCount()))
                         .sum();
         if (count == 0 || count > ENDS_MAX) {
-            sink.refuse(Code.BAD_REQUEST, count + " transactions in one request; 1 to " + ENDS_MAX + " are allowed");
+            sink.reject(
+                    ErrorCode.BAD_REQUEST, count + " transactions in one request; 1 to " + ENDS_MAX + " are allowed");
             return;
         }
         if (packed && (asked.getEndsCount() > 0 || asked.getRunsList().stream().anyMatch(run -> run.getCount() == 0))) {
-            sink.refuse(
-                    Code.BAD_REQUEST, "a request must contain either ends or runs, and each run must contain tickets");
+            sink.reject(
+                    ErrorCode.BAD_REQUEST,
+                    "a request must contain either ends or runs, and each run must contain tickets");
             return;
         }
         // The counter hands the results over to the thread that brings the last one.
@@ -75,7 +77,7 @@ public record EndTransactions(EndTransaction single) implements LeaderCall.OfReq
         } else if (kinds.contains(Ended.OUTCOME_UNKNOWN)) {
             sink.outcomeUnknown();
         } else if (kinds.contains(Ended.BUSY)) {
-            sink.refuse(Code.TOO_MANY_REQUESTS, "the log accepts no entries now");
+            sink.reject(ErrorCode.TOO_MANY_REQUESTS, "the log accepts no entries now");
         } else if (kinds.equals(EnumSet.of(Ended.UNREADABLE))) {
             Status status = EndTransaction.status(Ended.UNREADABLE);
             sink.refuse(status.getCode(), status.getMessage());

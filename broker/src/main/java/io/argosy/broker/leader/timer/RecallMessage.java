@@ -1,14 +1,14 @@
 package io.argosy.broker.leader.timer;
 
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.LeaderCall;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Proposals;
-import io.argosy.broker.leader.core.Refusal;
-import io.argosy.broker.leader.core.ResponseSink;
 import io.argosy.broker.leader.core.TopicUse;
+import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.command.Withdraw;
 import io.argosy.broker.state.pending.WaitingMessages.Withdrawal;
-import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.RecallMessageRequest;
 import io.argosy.proto.v2.RecallMessageResponse;
 import io.argosy.wire.protocol.Statuses;
@@ -24,10 +24,10 @@ public record RecallMessage(Proposals proposals, TopicUse uses, Delays delays, I
     @Override
     public void handle(CallContext context, RecallMessageRequest request, ResponseSink sink) {
         RecallHandle known = RecallHandle.decode(request.getRecallHandle())
-                .orElseThrow(() -> new Refusal(Code.BAD_REQUEST, "invalid recall handle"));
+                .orElseThrow(() -> new BrokerError(ErrorCode.BAD_REQUEST, "invalid recall handle"));
         if (!known.brokerGroup().equals(delays.brokerGroup())) {
-            throw new Refusal(
-                    Code.BAD_REQUEST,
+            throw new BrokerError(
+                    ErrorCode.BAD_REQUEST,
                     "the message is stored in broker group " + known.brokerGroup() + ", but this is "
                             + delays.brokerGroup());
         }
@@ -52,9 +52,9 @@ public record RecallMessage(Proposals proposals, TopicUse uses, Delays delays, I
                         .toByteString());
                 sink.complete();
             }
-            case GONE, COMMITTED -> sink.refuse(Code.NOT_FOUND, handle.fate(nowMillis));
+            case GONE, COMMITTED -> sink.reject(ErrorCode.NOT_FOUND, handle.fate(nowMillis));
             case OTHER_TOPIC ->
-                sink.refuse(Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE, "the message belongs to another topic");
+                sink.reject(ErrorCode.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE, "the message belongs to another topic");
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.admin;
 
+import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.leader.core.Proposals;
-import io.argosy.broker.leader.core.Refusal;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.Undo;
 import io.argosy.broker.state.feature.Feature;
@@ -72,7 +72,7 @@ final class OperatorCall<A> {
 
     /** Rejects the call if it would create a topic or consumer group beyond the user's quota; false if it fits. */
     boolean exceedsQuota(Resource resource, String name) {
-        Optional<Refusal> overQuota =
+        Optional<BrokerError> overQuota =
                 parts.leading().uses().reserve(() -> new Identity(operator.user(), ""), resource, name);
         overQuota.ifPresent(why -> refuse(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, why.text()));
         return overQuota.isPresent();

@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.leader.access.ClientRights;
-import io.argosy.broker.leader.core.Refusal;
 import io.argosy.broker.leader.quota.UserQuotas;
 import io.argosy.proto.v2.Status;
 import io.argosy.server.listener.ClientConnection;
@@ -10,7 +10,6 @@ import io.argosy.server.session.SessionGate;
 import io.argosy.wire.access.Identity;
 import io.argosy.wire.access.Quota;
 import io.argosy.wire.protocol.ClientHeaders;
-import io.argosy.wire.protocol.Statuses;
 import java.util.Optional;
 
 /** What a client may do by its rights, on a connection that counts among those of its user. */
@@ -31,7 +30,7 @@ record ClientGate(ClientRights rights, UserQuotas quotas, NewClients newClients)
         return rights.problem(headers, connection.address(), claim)
                 .or(() -> newClients
                         .problem(ClientKey.of(identify(headers), headers.clientId()), connection, headers.passedOn())
-                        .map(refusal -> Statuses.of(refusal.code(), refusal.text())));
+                        .map(refusal -> ErrorStatuses.of(refusal)));
     }
 
     @Override
@@ -44,8 +43,8 @@ record ClientGate(ClientRights rights, UserQuotas quotas, NewClients newClients)
         return quotas.of(() -> identify(headers))
                 .filter(quota -> !quota.admits(connection))
                 .map(quota -> {
-                    Refusal refusal = quota.refuse(Quota.CONNECTIONS);
-                    return Statuses.of(refusal.code(), refusal.text());
+                    BrokerError refusal = quota.refuse(Quota.CONNECTIONS);
+                    return ErrorStatuses.of(refusal);
                 });
     }
 

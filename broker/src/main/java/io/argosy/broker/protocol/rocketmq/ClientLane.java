@@ -1,6 +1,5 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import io.argosy.broker.leader.core.ClientCall;
 import io.argosy.broker.leader.core.Leadership.View;
 import io.argosy.broker.leader.core.Steps;
 import io.argosy.broker.protocol.rocketmq.RoutedCall.Attempt;

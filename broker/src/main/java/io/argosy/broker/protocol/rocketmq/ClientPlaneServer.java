@@ -1,7 +1,6 @@
 package io.argosy.broker.protocol.rocketmq;
 
 import io.argosy.broker.leader.access.ClientRights;
-import io.argosy.broker.leader.core.ClientCall;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.quota.UserQuotas;
@@ -39,7 +38,6 @@ import io.argosy.wire.grpc.FieldLimit;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.protocol.ClientMethod;
-import io.argosy.wire.protocol.Statuses;
 import io.argosy.wire.route.ClusterView;
 import io.argosy.wire.route.RouteEncoder;
 import io.argosy.wire.route.RouteSource;
@@ -214,7 +212,7 @@ public final class ClientPlaneServer implements AutoCloseable {
         Identity identity = parts.classic().isPresent() && RelayedTransactionEnds.isRelayed(method, headers)
                 ? rights.identifyRelayed(headers)
                 : rights.identify(headers);
-        Optional<Status> rejection = rights.stranger(identity).map(why -> Statuses.of(why.code(), why.text()));
+        Optional<Status> rejection = rights.stranger(identity).map(why -> ErrorStatuses.of(why));
         return new Admission(identity, rejection.isPresent(), rejection);
     }
 

@@ -1,7 +1,6 @@
 package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.leader.core.ResponseSink;
 import io.argosy.broker.protocol.rocketmq.RoutedCall.Attempt;
 import io.argosy.proto.v2.Status;
 import io.argosy.server.rocketmq.IncomingCall;

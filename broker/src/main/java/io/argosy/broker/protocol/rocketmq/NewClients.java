@@ -1,8 +1,8 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import io.argosy.broker.leader.core.Refusal;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.session.ClientRegistry;
-import io.argosy.proto.v2.Code;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.session.ClientKey;
 import java.util.Map;
@@ -64,7 +64,7 @@ final class NewClients {
      * @param ofServer the connection is one of another server, which brings the calls of many clients
      * @return why it may not
      */
-    Optional<Refusal> problem(String client, ClientConnection connection, boolean ofServer) {
+    Optional<BrokerError> problem(String client, ClientConnection connection, boolean ofServer) {
         Set<String> all = on(connection);
         if (all.contains(client)) {
             return Optional.empty();
@@ -76,16 +76,16 @@ final class NewClients {
                 }
             }
             if (all.size() >= OF_A_CONNECTION_MAX) {
-                return Optional.of(new Refusal(
-                        Code.TOO_MANY_REQUESTS,
+                return Optional.of(new BrokerError(
+                        ErrorCode.TOO_MANY_REQUESTS,
                         "this connection has reached its limit of " + OF_A_CONNECTION_MAX
                                 + " client ids: reuse one client for many requests"));
             }
         }
         String user = ClientKey.user(client);
         if (!user.isEmpty() && clients.countOf(user) >= OF_A_USER_MAX && !clients.knows(client)) {
-            return Optional.of(new Refusal(
-                    Code.TOO_MANY_REQUESTS,
+            return Optional.of(new BrokerError(
+                    ErrorCode.TOO_MANY_REQUESTS,
                     "user '" + user + "' has reached the limit of " + OF_A_USER_MAX
                             + " client ids on this broker; a client id expires after two minutes without use"));
         }

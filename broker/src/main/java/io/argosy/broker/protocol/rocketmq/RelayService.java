@@ -1,11 +1,9 @@
 package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.ClientCall;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.Refusal;
-import io.argosy.broker.leader.core.ResponseSink;
 import io.argosy.broker.leader.core.Steps;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.session.ClientRegistry;
@@ -270,9 +268,9 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             String client = ClientKey.of(identity, caller.getClientId());
             if (!clients.touchAgain(client, this)) {
                 // The other replica may be of an earlier version, which passes on what anybody calls.
-                Optional<Refusal> stranger = parts.rights().stranger(identity);
+                Optional<BrokerError> stranger = parts.rights().stranger(identity);
                 if (stranger.isPresent()) {
-                    sink.refuse(stranger.get());
+                    sink.reject(stranger.get());
                     return;
                 }
                 if (clients.touch(client, this)) {

@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.protocol.rocketmq.RoutedCall.Attempt;
 import io.argosy.proto.v1.RelayRequest;

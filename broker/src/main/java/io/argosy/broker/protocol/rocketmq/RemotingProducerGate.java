@@ -1,8 +1,8 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
 import io.argosy.broker.leader.access.ClientRights;
-import io.argosy.broker.leader.core.Caller;
-import io.argosy.broker.leader.core.Refusal;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.quota.Direction;
 import io.argosy.broker.leader.quota.UserQuota;
@@ -55,7 +55,7 @@ public final class RemotingProducerGate implements ProducerGate {
         if (!rights.mayWrite(user, topic)) {
             try {
                 rights.require(new Producer(clientId, identity(user), address), Action.PUBLISH, Resource.TOPIC, topic);
-            } catch (Refusal refusal) {
+            } catch (BrokerError refusal) {
                 return Optional.of(status(refusal));
             }
         }
@@ -98,7 +98,7 @@ public final class RemotingProducerGate implements ProducerGate {
         return user.isEmpty() ? Identity.NONE : new Identity(user, "");
     }
 
-    private static Status status(Refusal refusal) {
-        return Statuses.of(refusal.code(), refusal.text());
+    private static Status status(BrokerError refusal) {
+        return ErrorStatuses.of(refusal);
     }
 }

@@ -2,12 +2,11 @@ package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.ClientCall;
-import io.argosy.broker.leader.core.ClientCall.Messages;
-import io.argosy.broker.leader.core.ClientCall.WithoutLeader;
+import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.publish.UnknownOutcome;
+import io.argosy.broker.protocol.rocketmq.ClientCall.Messages;
+import io.argosy.broker.protocol.rocketmq.ClientCall.WithoutLeader;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.server.rocketmq.IncomingCall;

@@ -1,8 +1,7 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import io.argosy.broker.leader.core.ClientCall;
+import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.Refusal;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.leader.quota.UserQuotas;
@@ -63,21 +62,24 @@ final class Router implements Consumer<IncomingCall> {
         ClientConnection connection = call.connection();
         // Clients of a name server share its connection, whether they are let in or not.
         if (identity.isKeptOut() || !parts.clients().touchAgain(client, connection)) {
-            Optional<Refusal> problem = parts.rights()
+            Optional<BrokerError> problem = parts.rights()
                     .stranger(identity)
                     .or(() -> newClients.problem(
                             client, connection, call.headers().passedOn()));
             if (problem.isPresent()) {
-                call.refuse(problem.get().code(), problem.get().text());
+                call.refuse(
+                        ErrorStatuses.code(problem.get().code()), problem.get().text());
                 return;
             }
             newClients.arrived(client, connection);
         }
         Optional<UserQuota> quota = parts.quotas().of(() -> identity);
         if (quota.isPresent() && !quota.get().admits(connection)) {
-            Refusal refusal = quota.get().refuse(Quota.CONNECTIONS);
+            BrokerError refusal = quota.get().refuse(Quota.CONNECTIONS);
             // Some clients ask again at once.
-            timers().schedule(UserQuotas.PATIENCE_NANOS, () -> call.refuse(refusal.code(), refusal.text()));
+            timers().schedule(
+                            UserQuotas.PATIENCE_NANOS,
+                            () -> call.refuse(ErrorStatuses.code(refusal.code()), refusal.text()));
             return;
         }
         lane(connection).accept(call, identity, method);

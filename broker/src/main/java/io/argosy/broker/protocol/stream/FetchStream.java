@@ -1,13 +1,14 @@
 package io.argosy.broker.protocol.stream;
 
+import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.leader.consume.ReadPositions;
-import io.argosy.broker.leader.core.Refusal;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.core.TopicUse.Use;
 import io.argosy.broker.leader.quota.Direction;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.leader.quota.UserQuota.UsedUp;
 import io.argosy.broker.leader.quota.UserQuotas;
+import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
 import io.argosy.broker.protocol.stream.FetchAnswer.Bounds;
 import io.argosy.broker.state.queue.MessageRun;
 import io.argosy.broker.state.queue.QueueIndex;
@@ -332,8 +333,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
                 return slow(request, request.quota.get(), usedUp.get(), nowNanos);
             }
             return serve(request, topic);
-        } catch (Refusal refusal) {
-            return refuse(request, refusal.code(), refusal.text());
+        } catch (BrokerError refusal) {
+            return refuse(request, ErrorStatuses.code(refusal.code()), refusal.text());
         } catch (StoreClosedException e) {
             return refuse(request, Code.INTERNAL_ERROR, "the replica is stopping");
         } catch (RuntimeException e) {

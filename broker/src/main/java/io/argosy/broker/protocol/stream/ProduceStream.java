@@ -1,14 +1,16 @@
 package io.argosy.broker.protocol.stream;
 
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Leadership.View;
 import io.argosy.broker.leader.core.Proposals.Outcome;
-import io.argosy.broker.leader.core.Refusal;
 import io.argosy.broker.leader.core.Steps;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.publish.PublishCompact;
 import io.argosy.broker.leader.quota.Direction;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.leader.quota.UserQuota.UsedUp;
+import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
 import io.argosy.proto.v1.ProduceOutcome;
 import io.argosy.proto.v1.ProduceResponse;
 import io.argosy.proto.v2.Code;
@@ -108,7 +110,8 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
             if (!service.take(chargedUser, sizeBytes)) {
                 slowed.ifPresent(by -> by.user.waited(sizeBytes));
                 refuseAtOnce(
-                        request, new Refusal(Code.TOO_MANY_REQUESTS, "too many batches are in flight on this replica"));
+                        request,
+                        new BrokerError(ErrorCode.TOO_MANY_REQUESTS, "too many batches are in flight on this replica"));
                 return;
             }
             bytesUnderWay += sizeBytes;
@@ -125,9 +128,9 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
     }
 
     /** One for which there is no room. */
-    private void refuseAtOnce(Request request, Refusal why) {
+    private void refuseAtOnce(Request request, BrokerError why) {
         for (int ordinal = 0; ordinal < request.in.batches().size(); ordinal++) {
-            add(request, refused(request, ordinal, why.code(), why.text(), ""));
+            add(request, refused(request, ordinal, ErrorStatuses.code(why.code()), why.text(), ""));
         }
         call.sendMessage(request.outcomes.build());
         call.request(1);
@@ -233,7 +236,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
             answerAll(request, new Outcome.NotLeader<>(Optional.empty()));
             return;
         }
-        Optional<Refusal> rejection = chargeExpansion(request.in);
+        Optional<BrokerError> rejection = chargeExpansion(request.in);
         if (rejection.isPresent()) {
             answerAll(request, new Outcome.Refused<>(rejection.get()));
             return;
@@ -247,20 +250,20 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
     }
 
     /** The leader decompresses each batch once to validate it. Returns why this request may not cause that work. */
-    private Optional<Refusal> chargeExpansion(BatchIn in) {
+    private Optional<BrokerError> chargeExpansion(BatchIn in) {
         long bodiesBytes = 0;
         for (Place batch : in.batches()) {
             bodiesBytes += CompactBatch.claimedBodiesBytes(in.bytes(), batch.at(), batch.sizeBytes());
         }
         if (in.batches().size() > 1 && bodiesBytes > CompactBatch.BODIES_BYTES_MAX) {
-            return Optional.of(new Refusal(
-                    Code.PAYLOAD_TOO_LARGE,
+            return Optional.of(new BrokerError(
+                    ErrorCode.PAYLOAD_TOO_LARGE,
                     "the bodies in the request have " + bodiesBytes + " bytes when decompressed, at most "
                             + CompactBatch.BODIES_BYTES_MAX + " are allowed"));
         }
         ExpansionLimit expansions = service.expansions();
         if (bodiesBytes > expansions.allowedBytes(chargedUser, caller.connection(), in.bytes().length)) {
-            return Optional.of(new Refusal(Code.TOO_MANY_REQUESTS, ExpansionLimit.EXCEEDED));
+            return Optional.of(new BrokerError(ErrorCode.TOO_MANY_REQUESTS, ExpansionLimit.EXCEEDED));
         }
         expansions.charge(chargedUser, caller.connection(), in.bytes().length, bodiesBytes);
         return Optional.empty();
@@ -280,8 +283,8 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
             answer(
                     request,
                     ordinal,
-                    new Outcome.Refused<>(new Refusal(
-                            Code.FORBIDDEN,
+                    new Outcome.Refused<>(new BrokerError(
+                            ErrorCode.FORBIDDEN,
                             "the batch has a producer ID that belongs to another user: close this producer and create"
                                     + " a new one")));
             return;
@@ -301,7 +304,10 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
                     caller.clientId(),
                     caller.address(),
                     e);
-            answer(request, ordinal, new Outcome.Refused<>(new Refusal(Code.INTERNAL_ERROR, "see the server's log")));
+            answer(
+                    request,
+                    ordinal,
+                    new Outcome.Refused<>(new BrokerError(ErrorCode.INTERNAL_ERROR, "see the server's log")));
         }
     }
 
@@ -368,8 +374,8 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
                     .setQueueCount(service.queueCount(request.topic))
                     .build();
         } else if (result.refusal().isPresent()) {
-            Refusal refusal = result.refusal().get();
-            return refused(request, ordinal, refusal.code(), refusal.text(), "");
+            BrokerError refusal = result.refusal().get();
+            return refused(request, ordinal, ErrorStatuses.code(refusal.code()), refusal.text(), "");
         } else if (result instanceof Outcome.NotLeader) {
             return refused(
                     request, ordinal, Code.HA_NOT_AVAILABLE, "this replica is not the leader", service.leaderAddress());

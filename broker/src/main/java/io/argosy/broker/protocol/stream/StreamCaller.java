@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.stream;
 
-import io.argosy.broker.leader.core.Caller;
+import io.argosy.broker.api.Caller;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.wire.access.Identity;
 import io.argosy.wire.name.Namespaces;

@@ -2,7 +2,7 @@ package io.argosy.broker.leader.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.leader.core.Caller;
+import io.argosy.broker.api.Caller;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.Grant;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.SingleNodeRaft;
+import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.leader.core.CallContext;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.leader.core.TopicUse;

@@ -5,8 +5,8 @@ import static io.argosy.broker.leader.consume.ConsumingFixture.receive;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
-import io.argosy.broker.leader.core.CallContext;
 import io.argosy.broker.leader.core.WorkingMemory;
 import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.leases.HeldMessages;

@@ -4,8 +4,8 @@ import static io.argosy.broker.leader.consume.ConsumingFixture.push;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
-import io.argosy.broker.leader.core.CallContext;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.FilterType;

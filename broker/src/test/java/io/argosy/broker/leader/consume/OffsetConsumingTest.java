@@ -8,7 +8,7 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnknownFieldSet;
 import io.argosy.broker.leader.consume.Consuming.Move;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
-import io.argosy.broker.leader.core.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.LeaderCall;
 import io.argosy.broker.state.command.ConfigureGroup;
 import io.argosy.broker.state.command.GroupSettings;
 import io.argosy.broker.state.command.GroupSettings.Pause;

@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.TopicUse.Use;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.store.InMemoryStateStore;
-import io.argosy.proto.v2.Code;
 import java.util.Optional;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.BeforeEach;
@@ -32,13 +35,13 @@ class TopicUseTest {
     void eachPermissionIsOpenForItsUse() {
         alter(TopicPermission.WRITE);
         assertThat(uses.get(CALLER, Use.WRITE, "orders").name()).isEqualTo("orders");
-        assertThat(refused(Use.READ, "orders").code()).isEqualTo(Code.FORBIDDEN);
+        assertThat(refused(Use.READ, "orders").code()).isEqualTo(ErrorCode.FORBIDDEN);
         assertThat(refused(Use.READ, "orders").text())
                 .isEqualTo("topic orders gives no messages: its permission is write");
 
         alter(TopicPermission.READ);
         assertThat(uses.get(CALLER, Use.READ, "orders").name()).isEqualTo("orders");
-        assertThat(refused(Use.WRITE, "orders").code()).isEqualTo(Code.FORBIDDEN);
+        assertThat(refused(Use.WRITE, "orders").code()).isEqualTo(ErrorCode.FORBIDDEN);
         assertThat(refused(Use.WRITE, "orders").text())
                 .isEqualTo("topic orders takes no messages: its permission is read");
     }
@@ -49,8 +52,8 @@ class TopicUseTest {
         TopicUse denying = new TopicUse(leader.topics, (caller, action, resource, name) -> false);
 
         for (Use use : Use.values()) {
-            Refusal closed = catchThrowableOfType(Refusal.class, () -> denying.get(CALLER, use, "orders"));
-            Refusal missing = catchThrowableOfType(Refusal.class, () -> denying.get(CALLER, use, "other"));
+            BrokerError closed = catchThrowableOfType(BrokerError.class, () -> denying.get(CALLER, use, "orders"));
+            BrokerError missing = catchThrowableOfType(BrokerError.class, () -> denying.get(CALLER, use, "other"));
 
             assertThat(closed.text()).isEqualTo(missing.text().replace("other", "orders"));
         }
@@ -66,13 +69,13 @@ class TopicUseTest {
     @Test
     void aTopicThatIsNotThereMayBeCreatedIfItsNameIsLegal() {
         assertThat(uses.find(CALLER, Use.WRITE, "new")).isEmpty();
-        assertThat(refused(Use.WRITE, "new").code()).isEqualTo(Code.TOPIC_NOT_FOUND);
-        assertThat(refused(Use.READ, "a b").code()).isEqualTo(Code.ILLEGAL_TOPIC);
-        assertThat(refused(Use.WRITE, "TBW102").code()).isEqualTo(Code.ILLEGAL_TOPIC);
+        assertThat(refused(Use.WRITE, "new").code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
+        assertThat(refused(Use.READ, "a b").code()).isEqualTo(ErrorCode.ILLEGAL_TOPIC);
+        assertThat(refused(Use.WRITE, "TBW102").code()).isEqualTo(ErrorCode.ILLEGAL_TOPIC);
     }
 
-    private Refusal refused(Use use, String topic) {
-        return catchThrowableOfType(Refusal.class, () -> uses.get(CALLER, use, topic));
+    private BrokerError refused(Use use, String topic) {
+        return catchThrowableOfType(BrokerError.class, () -> uses.get(CALLER, use, topic));
     }
 
     private void alter(TopicPermission permission) {

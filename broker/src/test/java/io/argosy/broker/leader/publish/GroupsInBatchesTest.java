@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.LeaderUnderTest;
-import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Proposals.Outcome;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
@@ -16,7 +17,6 @@ import io.argosy.broker.state.command.WhenFull;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.MessageRun;
 import io.argosy.broker.state.store.InMemoryStateStore;
-import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.Resource;
@@ -74,7 +74,7 @@ final class GroupsInBatchesTest {
         alter(TopicType.FIFO, 4);
 
         assertThat(GroupQueues.toldBy(sendSingly(GROUP))).isEqualTo(2);
-        assertThat(code(publish(batch(3, 1, GROUP)))).isEqualTo(Code.ILLEGAL_MESSAGE_GROUP);
+        assertThat(code(publish(batch(3, 1, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
         assertThat(publish(batch(1, 2, GROUP))).isEqualTo(new Outcome.Done<>(1L));
     }
 
@@ -86,15 +86,15 @@ final class GroupsInBatchesTest {
                 .findFirst()
                 .orElseThrow();
 
-        assertThat(code(publish(batch(1, 1, GROUP, other)))).isEqualTo(Code.ILLEGAL_MESSAGE_GROUP);
-        assertThat(code(publish(batch(7, 2, GROUP)))).isEqualTo(Code.ILLEGAL_MESSAGE_GROUP);
+        assertThat(code(publish(batch(1, 1, GROUP, other)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
+        assertThat(code(publish(batch(7, 2, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
         assertThat(leader.messages(TOPIC_ID, 1)).isEmpty();
     }
 
     @Test
     void aRepetitionHearsWhatTheFirstHeardAlsoAfterGroupsHaveMovedAndARestart() {
         assertThat(publish(batch(1, 1, GROUP))).isEqualTo(new Outcome.Done<>(0L));
-        assertThat(code(publish(batch(3, 2, GROUP)))).isEqualTo(Code.ILLEGAL_MESSAGE_GROUP);
+        assertThat(code(publish(batch(3, 2, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
         alter(TopicType.NORMAL, 4);
         assertThat(publish(batch(1, 1, GROUP))).isEqualTo(new Outcome.Done<>(0L));
         alter(TopicType.FIFO, 4);
@@ -103,7 +103,7 @@ final class GroupsInBatchesTest {
         leader = new LeaderUnderTest(((InMemoryStateStore) leader.store).crash(), leader.raft.entries());
 
         assertThat(publish(batch(1, 1, GROUP))).isEqualTo(new Outcome.Done<>(0L));
-        assertThat(code(publish(batch(3, 2, GROUP)))).isEqualTo(Code.ILLEGAL_MESSAGE_GROUP);
+        assertThat(code(publish(batch(3, 2, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
         assertThat(publish(batch(3, 3, GROUP))).isEqualTo(new Outcome.Done<>(0L));
     }
 
@@ -111,7 +111,7 @@ final class GroupsInBatchesTest {
     void aTopicOfAnotherTypeTakesNoGroups() {
         alter(TopicType.NORMAL, 2);
 
-        assertThat(code(publish(batch(1, 1, GROUP)))).isEqualTo(Code.ILLEGAL_MESSAGE_GROUP);
+        assertThat(code(publish(batch(1, 1, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
         assertThat(GroupQueues.toldBy(sendSingly(GROUP))).isZero();
     }
 
@@ -133,10 +133,10 @@ final class GroupsInBatchesTest {
         String[] many = new String[20_000];
         Arrays.fill(many, GROUP);
 
-        assertThat(code(publish(unflagged))).isEqualTo(Code.MESSAGE_CORRUPTED);
-        assertThat(code(publish(batch(1, 1, GROUP, "")))).isEqualTo(Code.MESSAGE_CORRUPTED);
-        assertThat(code(publish(batch(1, 1, "g".repeat(64))))).isEqualTo(Code.ILLEGAL_MESSAGE_GROUP);
-        assertThat(code(publish(batch(1, 1, many)))).isEqualTo(Code.PAYLOAD_TOO_LARGE);
+        assertThat(code(publish(unflagged))).isEqualTo(ErrorCode.MESSAGE_CORRUPTED);
+        assertThat(code(publish(batch(1, 1, GROUP, "")))).isEqualTo(ErrorCode.MESSAGE_CORRUPTED);
+        assertThat(code(publish(batch(1, 1, "g".repeat(64))))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
+        assertThat(code(publish(batch(1, 1, many)))).isEqualTo(ErrorCode.PAYLOAD_TOO_LARGE);
         assertThat(leader.raft.entries()).hasSize(2);
     }
 
@@ -190,7 +190,7 @@ final class GroupsInBatchesTest {
                 .build());
     }
 
-    private static Code code(Outcome<Long> result) {
+    private static ErrorCode code(Outcome<Long> result) {
         return result.refusal().orElseThrow().code();
     }
 }

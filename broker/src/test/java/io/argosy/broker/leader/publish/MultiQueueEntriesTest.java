@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderUnderTest;
-import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.Proposals.Outcome;
 import io.argosy.broker.leader.timer.Delays;
 import io.argosy.broker.state.command.Command;

@@ -7,9 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.LeaderUnderTest;
-import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Proposals.Outcome;
-import io.argosy.broker.leader.core.Refusal;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
@@ -17,7 +18,6 @@ import io.argosy.broker.state.queue.CompactApplier;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.RocksStateStore;
-import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Encoding;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
@@ -143,8 +143,8 @@ class PublishCompactTest {
         Arrays.fill(sealed, sealed.length - 12, sealed.length, (byte) -1);
         CompactBatches.repair(sealed);
 
-        Refusal refusal = refusal(publish(sealed));
-        assertThat(refusal.code()).isEqualTo(Code.MESSAGE_CORRUPTED);
+        BrokerError refusal = refusal(publish(sealed));
+        assertThat(refusal.code()).isEqualTo(ErrorCode.MESSAGE_CORRUPTED);
         assertThat(refusal.text()).isEqualTo("the message bodies cannot be decompressed");
         assertThat(leader.queues.maxOffset(1, 3)).isZero();
     }
@@ -169,7 +169,7 @@ class PublishCompactTest {
         publish(batch(1, 3, 1, "a"));
         publish(batch(1, 3, 5, "b"));
 
-        assertThat(code(publish(batch(1, 3, 4, "late")))).isEqualTo(Code.ILLEGAL_MESSAGE_ID);
+        assertThat(code(publish(batch(1, 3, 4, "late")))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_ID);
         assertThat(leader.queues.maxOffset(1, 3)).isEqualTo(2);
     }
 
@@ -215,23 +215,24 @@ class PublishCompactTest {
         byte[] corrupted = batch(1, 0, 1, "a");
         corrupted[corrupted.length - 1] ^= 1;
 
-        assertThat(code(publish(corrupted))).isEqualTo(Code.MESSAGE_CORRUPTED);
-        assertThat(code(publish(new byte[0]))).isEqualTo(Code.MESSAGE_CORRUPTED);
-        assertThat(code(publish(batch(1, 0, 1, "a", "")))).isEqualTo(Code.MESSAGE_BODY_EMPTY);
-        assertThat(code(publish(batch(1, 0, 1, "x".repeat((4 << 20) + 1))))).isEqualTo(Code.MESSAGE_BODY_TOO_LARGE);
+        assertThat(code(publish(corrupted))).isEqualTo(ErrorCode.MESSAGE_CORRUPTED);
+        assertThat(code(publish(new byte[0]))).isEqualTo(ErrorCode.MESSAGE_CORRUPTED);
+        assertThat(code(publish(batch(1, 0, 1, "a", "")))).isEqualTo(ErrorCode.MESSAGE_BODY_EMPTY);
+        assertThat(code(publish(batch(1, 0, 1, "x".repeat((4 << 20) + 1)))))
+                .isEqualTo(ErrorCode.MESSAGE_BODY_TOO_LARGE);
         assertThat(code(publish(batch(1, 0, 1, "x".repeat(3 << 20), "x".repeat(3 << 20)))))
-                .isEqualTo(Code.PAYLOAD_TOO_LARGE);
-        assertThat(code(publish(tagged(1, 0, 1, "a|b", "p")))).isEqualTo(Code.ILLEGAL_MESSAGE_TAG);
-        assertThat(code(publish(tagged(1, 0, 1, "a", "TAGS")))).isEqualTo(Code.ILLEGAL_MESSAGE_PROPERTY_KEY);
-        assertThat(code(publish(batch(1, 8, 1, "no such queue")))).isEqualTo(Code.TOPIC_NOT_FOUND);
+                .isEqualTo(ErrorCode.PAYLOAD_TOO_LARGE);
+        assertThat(code(publish(tagged(1, 0, 1, "a|b", "p")))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_TAG);
+        assertThat(code(publish(tagged(1, 0, 1, "a", "TAGS")))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_PROPERTY_KEY);
+        assertThat(code(publish(batch(1, 8, 1, "no such queue")))).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
         assertThat(leader.compact.stored().messages()).isZero();
     }
 
-    private static Code code(Outcome<Long> result) {
+    private static ErrorCode code(Outcome<Long> result) {
         return refusal(result).code();
     }
 
-    private static Refusal refusal(Outcome<Long> result) {
+    private static BrokerError refusal(Outcome<Long> result) {
         return result.refusal().orElseThrow();
     }
 
@@ -244,13 +245,13 @@ class PublishCompactTest {
         leader.raft.refuseWith(new ProposeResult.Indeterminate(1));
         assertThat(publish(batch(1, 0, 1, "a"))).isEqualTo(new Outcome.Unknown<>());
         leader.raft.refuseWith(new ProposeResult.Busy("full"));
-        assertThat(code(publish(batch(1, 0, 1, "a")))).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(code(publish(batch(1, 0, 1, "a")))).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
         leader.raft.refuseNothing();
         leader.gate = () -> Optional.of("disk full");
-        assertThat(code(publish(batch(1, 0, 1, "a")))).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(code(publish(batch(1, 0, 1, "a")))).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
         leader.gate = LeaderUnderTest.allBut("orders", "group billing is slow");
-        Refusal slow = refusal(publish(batch(1, 0, 1, "a")));
-        assertThat(slow.code()).isEqualTo(Code.TOO_MANY_REQUESTS);
+        BrokerError slow = refusal(publish(batch(1, 0, 1, "a")));
+        assertThat(slow.code()).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
         assertThat(slow.text()).isEqualTo("group billing is slow");
     }
 
@@ -267,6 +268,6 @@ class PublishCompactTest {
 
         leader.raft.release();
 
-        assertThat(code(results.get(0))).isEqualTo(Code.TOPIC_NOT_FOUND);
+        assertThat(code(results.get(0))).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
     }
 }

@@ -3,9 +3,9 @@ package io.argosy.broker.leader.publish;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Caller;
 import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.Caller;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.store.InMemoryStateStore;

@@ -3,12 +3,12 @@ package io.argosy.broker.leader.quota;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.ClientCall;
-import io.argosy.broker.leader.core.ClientCall.Messages;
-import io.argosy.broker.leader.core.ClientCall.WithoutLeader;
+import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.ManualTimers;
-import io.argosy.broker.leader.core.ResponseSink;
+import io.argosy.broker.protocol.rocketmq.ClientCall;
+import io.argosy.broker.protocol.rocketmq.ClientCall.Messages;
+import io.argosy.broker.protocol.rocketmq.ClientCall.WithoutLeader;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.User;

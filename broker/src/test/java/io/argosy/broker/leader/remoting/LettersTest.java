@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.LeaderCall;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.publish.WriteGate;
+import io.argosy.broker.protocol.rocketmq.LeaderCall;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v1.BuryCopyRequest;

@@ -7,13 +7,14 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.LeaderUnderTest.Answer;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.LeaderCall;
 import io.argosy.broker.leader.core.Proposals.Outcome;
-import io.argosy.broker.leader.core.Refusal;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.publish.CompactBatches;
+import io.argosy.broker.protocol.rocketmq.LeaderCall;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.HoldCompact;
 import io.argosy.broker.state.command.RaiseLevel;
@@ -157,7 +158,7 @@ class CompactWaitingTest {
     void aLeaderBelowTheLevelAsksForTheBatchAgain() {
         leader.commit(new RaiseLevel(1, Feature.BATCH_VERSION_2.level() - 1));
 
-        assertThat(send(1, 0).refusal()).map(Refusal::code).contains(Code.TOO_MANY_REQUESTS);
+        assertThat(send(1, 0).refusal()).map(BrokerError::code).contains(ErrorCode.TOO_MANY_REQUESTS);
         assertThat(leader.waiting.totals().messages()).isZero();
     }
 
@@ -274,7 +275,9 @@ class CompactWaitingTest {
     void aHostThatWouldSwellEachMessageIsRefused() {
         leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
 
-        assertThat(sendFrom("ü".repeat(128)).refusal()).map(Refusal::code).contains(Code.MESSAGE_PROPERTIES_TOO_LARGE);
+        assertThat(sendFrom("ü".repeat(128)).refusal())
+                .map(BrokerError::code)
+                .contains(ErrorCode.MESSAGE_PROPERTIES_TOO_LARGE);
         assertThat(leader.waiting.totals().messages()).isZero();
         assertThat(sendFrom("h".repeat(255)).isDone()).isTrue();
     }
@@ -302,7 +305,7 @@ class CompactWaitingTest {
         hold(0);
         long last = leader.nowMillis.get() + Duration.ofDays(366).toMillis();
 
-        assertThat(send(2, last, last + 1).refusal()).map(Refusal::code).contains(Code.ILLEGAL_DELIVERY_TIME);
+        assertThat(send(2, last, last + 1).refusal()).map(BrokerError::code).contains(ErrorCode.ILLEGAL_DELIVERY_TIME);
         assertThat(send(2, last).isDone()).isTrue();
     }
 

@@ -3,6 +3,7 @@ package io.argosy.broker.leader.timer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.Hold;
 import io.argosy.broker.state.command.PublishBatch;
@@ -11,7 +12,6 @@ import io.argosy.broker.state.command.RaiseLevel;
 import io.argosy.broker.state.command.Until;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
-import io.argosy.proto.v2.Code;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -41,7 +41,7 @@ class DelaysTest {
     private boolean isOpen(long messagesMax, long bytesMax) {
         return new Delays("g1", leader.features, leader.waiting, () -> true, messagesMax, bytesMax)
                 .closed()
-                .map(refusal -> refusal.code() != Code.TOO_MANY_REQUESTS)
+                .map(refusal -> refusal.code() != ErrorCode.TOO_MANY_REQUESTS)
                 .orElse(true);
     }
 

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
-import io.argosy.broker.leader.core.ResponseSink;
 import io.argosy.proto.v1.ClusterGrpc;
 import io.argosy.proto.v1.DescribeClusterRequest;
 import io.argosy.proto.v1.GroupView;

@@ -1,16 +1,14 @@
 package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.access.ClientRights;
-import io.argosy.broker.leader.core.CallContext;
-import io.argosy.broker.leader.core.ClientCall;
-import io.argosy.broker.leader.core.ClientCall.Messages;
-import io.argosy.broker.leader.core.ClientCall.WithoutLeader;
 import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.ResponseSink;
 import io.argosy.broker.leader.core.WorkingMemory;
 import io.argosy.broker.leader.quota.UserQuotas;
 import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.protocol.rocketmq.ClientCall.Messages;
+import io.argosy.broker.protocol.rocketmq.ClientCall.WithoutLeader;
 import io.argosy.broker.protocol.rocketmq.ClientPlaneServer.Parts;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.MessageType;

@@ -3,7 +3,6 @@ package io.argosy.broker.protocol.rocketmq;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Timestamp;
-import io.argosy.broker.leader.core.ResponseSink;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.AckMessageResponse;
 import io.argosy.proto.v2.AckMessageResultEntry;

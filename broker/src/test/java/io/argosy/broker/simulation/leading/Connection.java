@@ -2,10 +2,10 @@ package io.argosy.broker.simulation.leading;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import io.argosy.broker.leader.core.CallContext;
+import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.ResponseSink;
 import io.argosy.broker.leader.publish.UnknownOutcome;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.proto.v2.Status;
 import io.argosy.wire.access.Identity;
 import io.argosy.wire.protocol.ClientMethod;

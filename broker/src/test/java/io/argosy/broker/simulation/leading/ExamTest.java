@@ -118,7 +118,7 @@ class ExamTest {
                         "what is stored is refused",
                         "leader/publish/SendMessage.java",
                         "committed(part, topic, done.result(), first);",
-                        "refuse(part.messages, Refusal.later(\"busy\"));",
+                        "refuse(part.messages, BrokerError.later(\"busy\"));",
                         1),
                 new Fault(
                         Rule.ONCE,

@@ -4,8 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.Leading;
-import io.argosy.broker.leader.core.LeaderCall;
 import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
+import io.argosy.broker.protocol.rocketmq.LeaderCall;
 import io.argosy.broker.simulation.judge.Sent;
 import io.argosy.proto.v1.ProduceOutcome;
 import io.argosy.proto.v1.ProduceRequest;
@@ -69,7 +70,8 @@ final class InBatch {
                             .setBaseOffset(stored.result())
                             .setTopicId(CompactBatch.stampedTopicId(batch, 0));
                 } else if (outcome.refusal().isPresent()) {
-                    answer.setCode(outcome.refusal().get().code().getNumber());
+                    answer.setCode(
+                            ErrorStatuses.code(outcome.refusal().get().code()).getNumber());
                 } else {
                     outcome.end(sink);
                     return;

@@ -4,10 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.Leading;
-import io.argosy.broker.leader.core.LeaderCall;
 import io.argosy.broker.leader.core.Proposals.Outcome;
-import io.argosy.broker.leader.core.ResponseSink;
 import io.argosy.broker.leader.publish.PublishCompact;
+import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
+import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.simulation.judge.Sent;
 import io.argosy.proto.v1.ProduceOutcome;
 import io.argosy.proto.v1.ProduceRequest;
@@ -88,7 +89,8 @@ final class InManyBatches {
                         ProduceOutcome.newBuilder().setCode(Code.OK_VALUE).setBaseOffset(stored.result()));
             } else if (outcome.refusal().isPresent()) {
                 response.addOutcomes(ProduceOutcome.newBuilder()
-                        .setCode(outcome.refusal().get().code().getNumber()));
+                        .setCode(ErrorStatuses.code(outcome.refusal().get().code())
+                                .getNumber()));
             } else {
                 outcome.end(sink);
                 return;

@@ -3,7 +3,6 @@ package io.argosy.broker.simulation.leading;
 import io.argosy.broker.leader.Leading;
 import io.argosy.broker.leader.Loops;
 import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.leader.core.LeaderCall;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.core.WorkingMemory;
@@ -14,6 +13,9 @@ import io.argosy.broker.leader.retention.RetentionConfig;
 import io.argosy.broker.leader.session.ProducerQuestions;
 import io.argosy.broker.leader.timer.Timer;
 import io.argosy.broker.leader.upgrade.LevelHold;
+import io.argosy.broker.protocol.rocketmq.ClientCall;
+import io.argosy.broker.protocol.rocketmq.ClientCalls;
+import io.argosy.broker.protocol.rocketmq.LeaderCall;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.topic.TopicDefaults;
@@ -33,6 +35,7 @@ import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
@@ -56,6 +59,7 @@ final class Life implements Loops, Timers {
     private final ReplicatedState state;
     private final Lifecycle lifecycle = new Lifecycle();
     private final Leading leading;
+    private final Map<String, ClientCall> calls;
     private final GroupClock clock;
     private final long nanoOffset;
     private final Deque<Runnable> held = new ArrayDeque<>();
@@ -97,6 +101,7 @@ final class Life implements Loops, Timers {
                         clock::isCompared,
                         this::nanoTime),
                 lifecycle);
+        this.calls = ClientCalls.of(leading);
         log.begin(state.machine(), firstIndex);
     }
 
@@ -169,7 +174,7 @@ final class Life implements Loops, Timers {
         if (method.equals(InBatch.METHOD)) {
             return InBatch.at(leading);
         }
-        return Optional.ofNullable(leading.calls().get(method))
+        return Optional.ofNullable(calls.get(method))
                 .orElseThrow(() -> new IllegalArgumentException(method))
                 .answers();
     }

@@ -1,4 +1,4 @@
-package io.argosy.broker.leader.core;
+package io.argosy.broker.api;
 
 import io.argosy.wire.access.Identity;
 

@@ -1,4 +1,4 @@
-package io.argosy.broker.leader.core;
+package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v2.Status;

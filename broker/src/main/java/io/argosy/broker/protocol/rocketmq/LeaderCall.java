@@ -1,8 +1,10 @@
-package io.argosy.broker.leader.core;
+package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
 import io.argosy.proto.v2.Code;
 
 /**
@@ -14,7 +16,7 @@ public interface LeaderCall {
 
     void handle(CallContext context, ByteString request, ResponseSink sink);
 
-    /** The same from a request that was read. A {@link Refusal} that this throws is the answer. */
+    /** The same from a request that was read. A {@link BrokerError} that this throws is the answer. */
     @FunctionalInterface
     interface OfRequest<Q> {
         void handle(CallContext context, Q request, ResponseSink sink);
@@ -26,8 +28,8 @@ public interface LeaderCall {
                 call.handle(context, parser.parseFrom(bytes), sink);
             } catch (InvalidProtocolBufferException e) {
                 sink.refuse(Code.BAD_REQUEST, "request cannot be parsed: " + e.getMessage());
-            } catch (Refusal refusal) {
-                sink.refuse(refusal);
+            } catch (BrokerError refusal) {
+                sink.reject(refusal);
             }
         };
     }

@@ -1,4 +1,4 @@
-package io.argosy.broker.leader.core;
+package io.argosy.broker.protocol.rocketmq;
 
 /**
  * What the broker knows of a method of clients that its leader answers. To which broker group a call belongs stands in

@@ -1,0 +1,13 @@
+package io.argosy.broker.api;
+
+/**
+ * The callback through which an API method delivers its outcome to the protocol handler. It may be called on any thread,
+ * including the calling thread before the method returns, and the state machine's applier thread.
+ *
+ * @param <R> the result of a successful request
+ */
+public interface Completion<R> extends PendingRequest {
+
+    /** Ends the request successfully. The handler encodes the result before this method returns. */
+    void complete(R result);
+}

@@ -1,0 +1,33 @@
+package io.argosy.broker.api;
+
+/**
+ * A request that has not been answered yet: the part of a {@link Completion} that does not depend on the result type.
+ * Implementations are thread-safe and do not block. A request ends at most once.
+ */
+public interface PendingRequest {
+
+    /** Ends the request with an error. */
+    void reject(BrokerError error);
+
+    /** Ends the request with an error. */
+    default void reject(ErrorCode code, String text) {
+        reject(new BrokerError(code, text));
+    }
+
+    /** Ends a request that had no effect because this replica is not the leader. It can be retried at the leader. */
+    void notLeader();
+
+    /**
+     * Ends a request that may or may not take effect because this replica lost its leadership. It can be retried
+     * unchanged at the next leader, which deduplicates it.
+     */
+    default void outcomeUnknown() {
+        notLeader();
+    }
+
+    /** Returns whether the client has cancelled the request or disconnected, so that no response would reach it. */
+    boolean cancelled();
+
+    /** Runs the action once if the request is cancelled before it ends, or immediately if it is already cancelled. */
+    void onCancel(Runnable action);
+}

@@ -1,0 +1,50 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.PendingRequest;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Status;
+import io.argosy.wire.protocol.Statuses;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Receives the encoded responses of a {@link LeaderCall}. A call either sends responses and completes, or ends through a
+ * method of {@link PendingRequest} before its first response. After {@link #notLeader} and {@link #outcomeUnknown}, the
+ * router retries the call at the next leader. Thread-safe.
+ */
+public interface ResponseSink extends PendingRequest {
+
+    /** Sends one encoded response message. A unary method calls it once. */
+    void next(ByteString response);
+
+    void complete();
+
+    /** Returns the responses with which this call's method reports an error status. */
+    List<ByteString> refusal(Status status);
+
+    /** Ends the call with an error status. */
+    default void refuse(Code code, String text) {
+        refusal(Statuses.of(code, text)).forEach(this::next);
+        complete();
+    }
+
+    @Override
+    default void reject(BrokerError error) {
+        refuse(ErrorStatuses.code(error.code()), error.text());
+    }
+
+    /** Returns a completion that ends this call with the one response that the encoder builds from the result. */
+    default <R> Completion<R> unary(Function<R, MessageLite> encoder) {
+        return streaming(result -> next(encoder.apply(result).toByteString()));
+    }
+
+    /** Returns a completion that lets the writer send the result with {@link #next}, and then ends this call. */
+    default <R> Completion<R> streaming(Consumer<R> writer) {
+        return new EncodingCompletion<>(this, writer);
+    }
+}
