@@ -1,12 +1,10 @@
 package io.argosy.broker;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ScrubStatus;
 import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +20,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class LateNode implements RaftNode {
 
-    private final LogReader log = new LateLog();
     private final LongConsumer committedAfterNanos;
     private final LongSupplier nanoClock;
     private volatile @Nullable RaftNode node;
@@ -87,7 +84,7 @@ final class LateNode implements RaftNode {
 
     @Override
     public LogReader log() {
-        return log;
+        return started().log();
     }
 
     @Override
@@ -110,37 +107,5 @@ final class LateNode implements RaftNode {
             throw new IllegalStateException("the replica is starting");
         }
         return started;
-    }
-
-    private final class LateLog implements LogReader {
-        @Override
-        public long firstIndex() {
-            return started().log().firstIndex();
-        }
-
-        @Override
-        public long indexBehind(long bytes) {
-            return started().log().indexBehind(bytes);
-        }
-
-        @Override
-        public Optional<Entry> cached(long index) {
-            return started().log().cached(index);
-        }
-
-        @Override
-        public CompletableFuture<List<Entry>> read(long fromIndex, int bytesMax) {
-            return started().log().read(fromIndex, bytesMax);
-        }
-
-        @Override
-        public List<Entry> readBlocking(long fromIndex, int bytesMax) {
-            return started().log().readBlocking(fromIndex, bytesMax);
-        }
-
-        @Override
-        public List<Entry> readBlocking(long[] indexes, int from, int to, ByteBuffer room) {
-            return started().log().readBlocking(indexes, from, to, room);
-        }
     }
 }

@@ -191,7 +191,7 @@ final class Ports {
                         messages,
                         state.topics(),
                         state.queues(),
-                        new QueueReader(replica.node.log(), state.topics()),
+                        new QueueReader(replica.messageLog, state.topics()),
                         new DeliveryEncoder(config.group()),
                         replica.clientLimits.answers(),
                         replica.quotas,

@@ -8,6 +8,7 @@ import io.argosy.broker.leader.quota.CreationQuotas;
 import io.argosy.broker.leader.quota.UserQuotas;
 import io.argosy.broker.leader.retention.RetentionConfig;
 import io.argosy.broker.leader.upgrade.LevelHold;
+import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.metrics.BrokerMetrics;
 import io.argosy.broker.protocol.admin.StopReports;
 import io.argosy.broker.protocol.registration.OtherGroups;
@@ -60,6 +61,7 @@ final class Replica {
     final ReplicatedState state;
     final GrpcPeerTransport transport;
     final LateNode node;
+    final MessageLog messageLog;
     final OtherGroups otherGroups;
     /** The next three follow the settings that the cluster shares. */
     final ClientRights rights;
@@ -101,6 +103,7 @@ final class Replica {
                 ground.clock,
                 peerServices);
         node = new LateNode(metrics.commits(), ground.nanoClock);
+        messageLog = new MessageLog(node::log);
         otherGroups = lifecycle.add(
                 "other groups",
                 new OtherGroups(
@@ -128,6 +131,7 @@ final class Replica {
                         config.group(),
                         ground.self,
                         node,
+                        messageLog,
                         state,
                         new CreationQuotas(rights, quotas, state.topics(), state.progress(), ground.nanoClock),
                         config.topics(),

@@ -30,14 +30,19 @@ final class StoredMessages implements AdminParts.Messages {
                 "index for searches",
                 LogIndexer.start(
                         node,
+                        replica.messageLog,
                         ground.clock,
                         replica.folder.disk,
                         ground.config.dataFolder().resolve("query")));
         messages = new MessageSearch(
                 index,
                 node,
+                replica.messageLog,
                 new MessageSearch.Stored(
-                        state.topics(), state.queues(), new QueueReader(node.log(), state.topics()), state.waiting()),
+                        state.topics(),
+                        state.queues(),
+                        new QueueReader(replica.messageLog, state.topics()),
+                        state.waiting()),
                 ground.nanoClock);
         explaining = new Explaining(
                 messages,

@@ -60,7 +60,7 @@ class BrokerArchitectureTest {
 
     @Test
     void everyFolderIsOnAFloor() {
-        String[] all = Stream.of(REPLICATED, LEADING, DOORS, new String[] {"io.argosy.broker"})
+        String[] all = Stream.of(REPLICATED, LEADING, DOORS, new String[] {"io.argosy.broker", "io.argosy.broker.log"})
                 .flatMap(Stream::of)
                 .toArray(String[]::new);
 

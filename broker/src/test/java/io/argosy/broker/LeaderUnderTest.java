@@ -10,6 +10,7 @@ import io.argosy.broker.leader.publish.TopicDoor;
 import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.leader.retention.Keeping;
 import io.argosy.broker.leader.timer.Delays;
+import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
@@ -62,6 +63,7 @@ public final class LeaderUnderTest {
     public final WaitingBodies bodies;
     public final BrokerStateMachine machine;
     public final SingleNodeRaft raft;
+    public final MessageLog messageLog;
     public final Proposals proposals;
     public final AtomicLong nowMillis = new AtomicLong(1_700_000_000_000L);
     public final InstantSource clock = () -> Instant.ofEpochMilli(nowMillis.get());
@@ -94,8 +96,9 @@ public final class LeaderUnderTest {
         waiting = state.waiting();
         machine = state.machine();
         raft = new SingleNodeRaft(machine, log);
+        messageLog = new MessageLog(raft::log);
         proposals = new Proposals(raft, machine::result);
-        bodies = new WaitingBodies(waiting, raft.log());
+        bodies = new WaitingBodies(waiting, messageLog);
     }
 
     /** Does all its work on the calling thread. */
@@ -181,7 +184,7 @@ public final class LeaderUnderTest {
 
     /** Everything that can be read from the queue. */
     public List<StoredMessage> messages(int topicId, int queueId) {
-        QueueReader reader = new QueueReader(raft.log(), topics);
+        QueueReader reader = new QueueReader(messageLog, topics);
         return reader.read(queues.locate(topicId, queueId, 0, Integer.MAX_VALUE), Long.MAX_VALUE)
                 .join();
     }

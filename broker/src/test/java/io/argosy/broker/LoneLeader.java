@@ -10,6 +10,7 @@ import io.argosy.broker.leader.publish.OtherPlaces;
 import io.argosy.broker.leader.retention.LogRoom;
 import io.argosy.broker.leader.retention.RetentionConfig;
 import io.argosy.broker.leader.upgrade.LevelHold;
+import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.ScheduledTimers;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
@@ -46,6 +47,7 @@ public final class LoneLeader implements AutoCloseable {
                         "g1",
                         new ReplicaId(1),
                         raft,
+                        new MessageLog(raft::log),
                         state,
                         access,
                         TopicDefaults.DEFAULT,

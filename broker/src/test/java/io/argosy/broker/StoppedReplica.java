@@ -1,6 +1,7 @@
 package io.argosy.broker;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.audit.ChangeLog;
 import io.argosy.broker.state.command.Command;
@@ -143,7 +144,7 @@ final class StoppedReplica implements AutoCloseable {
             replicated.machine().apply(rest);
         }
         List<String> lines = new ArrayList<>();
-        QueueReader reader = new QueueReader(new StoredLog(store.log()), replicated.topics());
+        QueueReader reader = new QueueReader(new MessageLog(() -> new StoredLog(store.log())), replicated.topics());
         for (TopicView topic : replicated.topics().all()) {
             lines.add("topic " + topic.name() + " id " + topic.topicId() + " queues " + topic.queueCount()
                     + " retention " + topic.retention());

@@ -37,6 +37,7 @@ import io.argosy.broker.leader.upgrade.EarlierUse;
 import io.argosy.broker.leader.upgrade.LevelHold;
 import io.argosy.broker.leader.upgrade.LevelRise;
 import io.argosy.broker.leader.upgrade.Upgrade;
+import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.QueueRef;
@@ -80,6 +81,7 @@ public final class Leading {
             String group,
             ReplicaId self,
             RaftNode node,
+            MessageLog log,
             ReplicatedState state,
             Access access,
             TopicDefaults topicDefaults,
@@ -162,7 +164,7 @@ public final class Leading {
                         ConsumeConfig.DEFAULT.withTopicsThatAppear(
                                 parts.topicDefaults.autoCreate().enabled()),
                         state.queues(),
-                        new QueueReader(node.log(), state.topics()),
+                        new QueueReader(parts.log, state.topics()),
                         parts.loops.loop("consume")));
         members = new Members(uses, leadership, parts.timers);
         consuming.leaveTo(members::reads);
@@ -195,9 +197,10 @@ public final class Leading {
         deletionsDue = new DeletionsDue(
                 state, proposals, () -> leadership.view().self() && parts.clockIsCompared.getAsBoolean(), clock);
         deletedUnread = new DeletedUnread(state.progress(), state.topics(), state.queues()::trims, parts.nanoClock);
-        bodies = new WaitingBodies(state.waiting(), node.log());
+        bodies = new WaitingBodies(state.waiting(), parts.log);
         retention = new Retention(
                 node,
+                parts.log,
                 state,
                 proposals,
                 state.topics()::refusing,
@@ -215,7 +218,7 @@ public final class Leading {
                         proposals,
                         state.features(),
                         parts.hold,
-                        new EarlierUse(state.topics(), node.log(), clock.millis()),
+                        new EarlierUse(state.topics(), parts.log, clock.millis()),
                         clock,
                         parts.nanoClock));
         topicDoor = new TopicDoor(
@@ -311,8 +314,8 @@ public final class Leading {
         return delays;
     }
 
-    public RaftNode node() {
-        return parts.node;
+    public MessageLog log() {
+        return parts.log;
     }
 
     public ReplicatedState state() {

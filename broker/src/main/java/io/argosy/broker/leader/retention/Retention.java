@@ -2,6 +2,7 @@ package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.leader.publish.WriteGate;
+import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.TrimLog;
@@ -14,7 +15,6 @@ import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.RaftNode.DamagedEntryException;
-import io.argosy.raft.RaftNode.LogReader;
 import io.argosy.raft.RaftNode.TrimmedException;
 import io.argosy.raft.RaftStatus;
 import java.time.Instant;
@@ -64,6 +64,7 @@ public final class Retention implements WriteGate {
     private static final int PROBE_BYTES = 64 << 10;
 
     private final RaftNode raft;
+    private final MessageLog messageLog;
     private final Proposals proposals;
     private final BrokerStateMachine machine;
     private final QueueIndex queues;
@@ -102,6 +103,7 @@ public final class Retention implements WriteGate {
      */
     public Retention(
             RaftNode raft,
+            MessageLog messageLog,
             ReplicatedState state,
             Proposals proposals,
             Supplier<List<TopicView>> refusing,
@@ -112,6 +114,7 @@ public final class Retention implements WriteGate {
             RetentionConfig config,
             InstantSource clock) {
         this.raft = raft;
+        this.messageLog = messageLog;
         this.proposals = proposals;
         this.machine = state.machine();
         this.queues = state.queues();
@@ -282,7 +285,7 @@ public final class Retention implements WriteGate {
                 share >= config.trimHardShare() ? config.trimHardShare() - MARGIN_HARD : config.trimShare() - MARGIN;
         long excessBytes = status.logBytes() - (long) (down * logBytesMax);
         long oneTrimMax = Math.max((long) (ONE_TRIM_MAX * status.logBytes()), segmentBytes);
-        long index = raft.log().indexBehind(Math.min(excessBytes + segmentBytes, oneTrimMax));
+        long index = messageLog.trimIndexToFree(Math.min(excessBytes + segmentBytes, oneTrimMax));
         // If the previous trim dropped its segments in the meantime, the excess would be deleted a second time.
         return raft.status().logBytes() < status.logBytes() ? 0 : index;
     }
@@ -364,8 +367,7 @@ public final class Retention implements WriteGate {
 
     /** Time of the first command from the index on; empty if there is none below the end, or none nearby. */
     private OptionalLong timeAt(long index, long endIndex) {
-        LogReader reader = raft.log();
-        List<Entry> entries = reader.readBlocking(index, PROBE_BYTES);
+        List<Entry> entries = messageLog.readBlocking(index, PROBE_BYTES);
         for (Entry entry : entries) {
             if (entry.index() < endIndex && entry.type() == EntryType.COMMAND) {
                 return OptionalLong.of(Command.timestampMillisOf(entry.payload()));

@@ -1,11 +1,11 @@
 package io.argosy.broker.leader.upgrade;
 
+import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.topic.Topics;
 import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.RaftNode.DamagedEntryException;
-import io.argosy.raft.RaftNode.LogReader;
 import io.argosy.raft.RaftNode.TrimmedException;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -20,12 +20,12 @@ public final class EarlierUse implements BooleanSupplier {
     private static final int LOOK_BYTES = 64 << 10;
 
     private final Topics topics;
-    private final LogReader log;
+    private final MessageLog log;
     private final long startedMillis;
     private Optional<Boolean> found = Optional.empty();
 
     /** @param startedMillis when this process began */
-    public EarlierUse(Topics topics, LogReader log, long startedMillis) {
+    public EarlierUse(Topics topics, MessageLog log, long startedMillis) {
         this.topics = topics;
         this.log = log;
         this.startedMillis = startedMillis;

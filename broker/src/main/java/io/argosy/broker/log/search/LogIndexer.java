@@ -1,5 +1,6 @@
 package io.argosy.broker.log.search;
 
+import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.Command;
 import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
@@ -43,6 +44,7 @@ public final class LogIndexer implements AutoCloseable {
     private static final long REST_AFTER_TROUBLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final RaftNode node;
+    private final MessageLog messageLog;
     private final InstantSource clock;
     private final PartFiles files;
     private final long partBytes;
@@ -72,10 +74,17 @@ public final class LogIndexer implements AutoCloseable {
     private long skippedTo;
 
     @SuppressWarnings("ThreadPriorityCheck") // Only a hint: nothing depends on it.
-    private LogIndexer(RaftNode node, InstantSource clock, PartFiles files, long partBytes, LongPredicate isBusyAfter) {
+    private LogIndexer(
+            RaftNode node,
+            MessageLog messageLog,
+            InstantSource clock,
+            PartFiles files,
+            long partBytes,
+            LongPredicate isBusyAfter) {
         this.isBusyAfter = isBusyAfter;
         this.partBytes = partBytes;
         this.node = node;
+        this.messageLog = messageLog;
         this.clock = clock;
         this.files = files;
         this.thread = new Thread(this::run, "log-indexer");
@@ -84,8 +93,8 @@ public final class LogIndexer implements AutoCloseable {
     }
 
     /** @param folder whose files may be deleted while the broker is down */
-    public static LogIndexer start(RaftNode node, InstantSource clock, Disk disk, Path folder) {
-        return start(node, clock, disk, folder, PART_BYTES, new WriteRate(System::nanoTime)::isHighAfter);
+    public static LogIndexer start(RaftNode node, MessageLog messageLog, InstantSource clock, Disk disk, Path folder) {
+        return start(node, messageLog, clock, disk, folder, PART_BYTES, new WriteRate(System::nanoTime)::isHighAfter);
     }
 
     /**
@@ -93,8 +102,15 @@ public final class LogIndexer implements AutoCloseable {
      * @param isBusyAfter as {@link WriteRate#isHighAfter}
      */
     static LogIndexer start(
-            RaftNode node, InstantSource clock, Disk disk, Path folder, long partBytes, LongPredicate isBusyAfter) {
-        LogIndexer indexer = new LogIndexer(node, clock, PartFiles.open(disk, folder), partBytes, isBusyAfter);
+            RaftNode node,
+            MessageLog messageLog,
+            InstantSource clock,
+            Disk disk,
+            Path folder,
+            long partBytes,
+            LongPredicate isBusyAfter) {
+        LogIndexer indexer =
+                new LogIndexer(node, messageLog, clock, PartFiles.open(disk, folder), partBytes, isBusyAfter);
         indexer.thread.start();
         return indexer;
     }
@@ -149,14 +165,14 @@ public final class LogIndexer implements AutoCloseable {
             moments.add(applied, clock.millis());
             noted = applied;
         }
-        if (busy && next <= applied && node.log().cached(next).isEmpty()) {
+        if (busy && next <= applied && messageLog.cached(next).isEmpty()) {
             skippedTo = applied + 1;
             continueAt(skippedTo);
         } else if (!busy && skippedTo > 0) {
             continueAt(1);
             skippedTo = 0;
         }
-        long first = node.log().firstIndex();
+        long first = messageLog.firstIndex();
         Map.Entry<Long, Part> oldest = files.parts().firstEntry();
         if (oldest != null && oldest.getValue().to() < first) {
             files.trim(first);
@@ -175,7 +191,7 @@ public final class LogIndexer implements AutoCloseable {
         if (next > end) {
             return false;
         }
-        LogScan scan = new LogScan(node.log());
+        LogScan scan = new LogScan(messageLog);
         boolean whole = scan.visit(next, end, entry -> {
             take(entry);
             return bytes < partBytes && !closed && !(busy && scan.diskBytes() > 0);

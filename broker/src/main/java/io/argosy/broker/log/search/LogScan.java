@@ -1,8 +1,8 @@
 package io.argosy.broker.log.search;
 
+import io.argosy.broker.log.MessageLog;
 import io.argosy.raft.Entry;
 import io.argosy.raft.RaftNode.DamagedEntryException;
-import io.argosy.raft.RaftNode.LogReader;
 import io.argosy.raft.RaftNode.TrimmedException;
 import java.util.List;
 import java.util.Optional;
@@ -13,12 +13,12 @@ final class LogScan {
 
     private static final int READ_BYTES = 1 << 20;
 
-    private final LogReader log;
+    private final MessageLog log;
     private long bytes;
     private long diskBytes;
     private long damaged;
 
-    LogScan(LogReader log) {
+    LogScan(MessageLog log) {
         this.log = log;
     }
 

@@ -1,7 +1,7 @@
 package io.argosy.broker.log.search;
 
+import io.argosy.broker.log.MessageLog;
 import io.argosy.raft.Entry;
-import io.argosy.raft.RaftNode.LogReader;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
@@ -36,7 +36,7 @@ final class LogSearch {
     private int stride = STRIDE_MIN;
 
     /** @param over time is up, or enough was read */
-    LogSearch(LogIndexer index, LogReader log, Predicate<LogScan> over) {
+    LogSearch(LogIndexer index, MessageLog log, Predicate<LogScan> over) {
         this.index = index;
         this.scan = new LogScan(log);
         this.over = () -> over.test(scan);

@@ -1,5 +1,6 @@
 package io.argosy.broker.log.search;
 
+import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.Until;
 import io.argosy.broker.state.pending.WaitingMessage;
 import io.argosy.broker.state.pending.WaitingMessages;
@@ -57,15 +58,17 @@ public final class MessageSearch {
 
     private final LogIndexer index;
     private final RaftNode node;
+    private final MessageLog log;
     private final Stored stored;
     private final LongSupplier nanoClock;
     private final EntryMessages messages;
     private final OlderWaiting olderWaiting;
     private final TopicPages topicPages;
 
-    public MessageSearch(LogIndexer index, RaftNode node, Stored stored, LongSupplier nanoClock) {
+    public MessageSearch(LogIndexer index, RaftNode node, MessageLog log, Stored stored, LongSupplier nanoClock) {
         this.index = index;
         this.node = node;
+        this.log = log;
         this.stored = stored;
         this.nanoClock = nanoClock;
         this.messages = new EntryMessages(stored.topics);
@@ -250,7 +253,7 @@ public final class MessageSearch {
         Context call = Context.current();
         return new LogSearch(
                 index,
-                node.log(),
+                log,
                 scan -> scan.bytes() >= bytesMax || nanoClock.getAsLong() - endNanos >= 0 || call.isCancelled());
     }
 
@@ -264,7 +267,7 @@ public final class MessageSearch {
 
     /** Log index of the first entry that is there. */
     long first() {
-        return Math.max(1, node.log().firstIndex());
+        return Math.max(1, log.firstIndex());
     }
 
     long applied() {
@@ -275,7 +278,7 @@ public final class MessageSearch {
     private long entryAt(long millis) {
         long low = first();
         long high = applied() + 1;
-        LogScan scan = new LogScan(node.log());
+        LogScan scan = new LogScan(log);
         while (low < high) {
             long middle = low + (high - low) / 2;
             long[] time = {Long.MAX_VALUE};

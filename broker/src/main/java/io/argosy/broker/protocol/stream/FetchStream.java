@@ -8,6 +8,7 @@ import io.argosy.broker.leader.quota.Direction;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.leader.quota.UserQuota.UsedUp;
 import io.argosy.broker.leader.quota.UserQuotas;
+import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
 import io.argosy.broker.protocol.stream.FetchAnswer.Bounds;
 import io.argosy.broker.state.queue.MessageRun;
@@ -18,7 +19,6 @@ import io.argosy.proto.v1.FetchRequest;
 import io.argosy.proto.v2.Code;
 import io.argosy.raft.Entry;
 import io.argosy.raft.RaftNode.DamagedEntryException;
-import io.argosy.raft.RaftNode.LogReader;
 import io.argosy.raft.RaftNode.NotCommittedException;
 import io.argosy.raft.RaftNode.TrimmedException;
 import io.argosy.wire.name.ResourceNames;
@@ -496,12 +496,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         if (runs.isEmpty() || runs.get(0).baseOffset() > ask.getOffset()) {
             return outside(request, bounds(topicId, ask.getQueueId())); // trimmed meanwhile
         }
-        LogReader reader = fetching.leading().node().log();
+        MessageLog reader = fetching.leading().log();
         FetchAnswer.Builder answer = new FetchAnswer.Builder(caller.fullName(ask.getTopic()), group(ask));
         DiskEntries disk = new DiskEntries(
-                runs,
-                fetching.sharedEntries(),
-                indexes -> reader.readBlocking(indexes, 0, indexes.length, fetching.room()));
+                runs, fetching.sharedEntries(), indexes -> reader.readScattered(indexes, fetching.room()));
         boolean fromDisk = false;
         while (answer.runs() < runs.size() && (answer.isEmpty() || answer.payloadBytes() < bytesMax)) {
             MessageRun run = runs.get(answer.runs());

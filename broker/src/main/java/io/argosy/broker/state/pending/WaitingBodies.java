@@ -1,8 +1,8 @@
 package io.argosy.broker.state.pending;
 
+import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.store.RecentlyUsed;
 import io.argosy.raft.Entry;
-import io.argosy.raft.RaftNode.LogReader;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
@@ -27,12 +27,12 @@ public final class WaitingBodies {
     }
 
     private final WaitingMessages waiting;
-    private final LogReader log;
+    private final MessageLog log;
     private final RecentlyUsed<HeldBatch> recent = new RecentlyUsed<>(
             RECENT_BYTES_MAX,
             batch -> ENTRY_OVERHEAD_BYTES + batch.count() * MESSAGE_OVERHEAD_BYTES + batch.sizeBytes());
 
-    public WaitingBodies(WaitingMessages waiting, LogReader log) {
+    public WaitingBodies(WaitingMessages waiting, MessageLog log) {
         this.waiting = waiting;
         this.log = log;
     }

@@ -1,5 +1,6 @@
 package io.argosy.broker.state.queue;
 
+import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishMulti;
@@ -9,7 +10,6 @@ import io.argosy.broker.state.store.RecentlyUsed;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.raft.Entry;
 import io.argosy.raft.RaftNode.DamagedEntryException;
-import io.argosy.raft.RaftNode.LogReader;
 import io.argosy.raft.RaftNode.TrimmedException;
 import io.argosy.wire.batch.BodyCodec;
 import io.argosy.wire.batch.CompactBatch;
@@ -37,7 +37,7 @@ public final class QueueReader {
     /** Of heap, for each thing that is kept, beside its bytes. */
     private static final int KEPT_OVERHEAD_BYTES = 256;
 
-    private final LogReader log;
+    private final MessageLog log;
     private final TopicTable topics;
 
     // Consumers that know nothing of batches take a few messages at a time. Each time the whole batch would be read
@@ -49,7 +49,7 @@ public final class QueueReader {
             new RecentlyUsed<>(OPEN_BYTES_MAX, bodies -> bodies.remaining() + KEPT_OVERHEAD_BYTES);
 
     /** @param topics compact batches don't name their topic */
-    public QueueReader(LogReader log, TopicTable topics) {
+    public QueueReader(MessageLog log, TopicTable topics) {
         this.log = log;
         this.topics = topics;
     }

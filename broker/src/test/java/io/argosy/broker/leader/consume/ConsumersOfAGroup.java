@@ -98,7 +98,7 @@ abstract class ConsumersOfAGroup implements Leadership, ClientLiveness {
                         () -> true,
                         loop),
                 ConsumeConfig.DEFAULT,
-                QueueMessages.of(leader.queues, new QueueReader(leader.raft.log(), leader.topics)),
+                QueueMessages.of(leader.queues, new QueueReader(leader.messageLog, leader.topics)),
                 loop);
         leader.queues.onAdvance(made::advanced);
         loop.settle();

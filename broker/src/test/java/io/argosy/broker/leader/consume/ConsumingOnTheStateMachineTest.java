@@ -17,6 +17,7 @@ import io.argosy.broker.leader.publish.SendTogether;
 import io.argosy.broker.leader.publish.TopicDoor;
 import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.leader.session.ClientLiveness;
+import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
@@ -196,7 +197,7 @@ class ConsumingOnTheStateMachineTest {
                             InstantSource.system()),
                     ConsumeConfig.DEFAULT,
                     state.queues(),
-                    new QueueReader(raft.log(), state.topics()),
+                    new QueueReader(new MessageLog(raft::log), state.topics()),
                     new ConsumeThread("consume", System::nanoTime, failures::add));
         }
 

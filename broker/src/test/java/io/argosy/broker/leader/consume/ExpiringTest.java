@@ -31,6 +31,7 @@ class ExpiringTest extends ConsumersOfAGroup {
     private Retention retention() {
         return new Retention(
                 leader.raft,
+                leader.messageLog,
                 leader.state,
                 leader.proposals,
                 List::of,

@@ -57,6 +57,7 @@ class RetentionTest {
     private Retention retention(LogRoom room) {
         return new Retention(
                 leader.raft,
+                leader.messageLog,
                 leader.state,
                 leader.proposals,
                 () -> leader.topics.topic("kept").stream().toList(),

@@ -15,7 +15,7 @@ class EarlierUseTest {
     private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
 
     private boolean usedEarlier() {
-        return new EarlierUse(leader.topics, leader.raft.log(), STARTED).getAsBoolean();
+        return new EarlierUse(leader.topics, leader.messageLog, STARTED).getAsBoolean();
     }
 
     @Test

@@ -1,11 +1,8 @@
 package io.argosy.broker.log.search;
 
 import io.argosy.raft.Entry;
-import io.argosy.raft.RaftNode;
 import io.argosy.raft.RaftNode.DamagedEntryException;
 import io.argosy.raft.RaftNode.LogReader;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -24,21 +21,6 @@ final class FaultyLog implements LogReader {
 
     FaultyLog(LogReader whole) {
         this.whole = whole;
-    }
-
-    /** The node, but with this log. */
-    RaftNode of(RaftNode node) {
-        return (RaftNode) Proxy.newProxyInstance(
-                RaftNode.class.getClassLoader(), new Class<?>[] {RaftNode.class}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("log")) {
-                        return this;
-                    }
-                    try {
-                        return method.invoke(node, arguments);
-                    } catch (InvocationTargetException e) {
-                        throw e.getCause();
-                    }
-                });
     }
 
     @Override

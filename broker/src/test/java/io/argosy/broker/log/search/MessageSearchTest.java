@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.leader.publish.CompactBatches;
+import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.Hold;
 import io.argosy.broker.state.command.HoldCompact;
 import io.argosy.broker.state.command.Keep;
@@ -86,6 +87,7 @@ class MessageSearchTest {
 
     private final LeaderUnderTest leader = new LeaderUnderTest(counting(new InMemoryStateStore(), visited));
     private final FaultyLog log = new FaultyLog(leader.raft.log());
+    private final MessageLog messageLog = new MessageLog(() -> log);
     private Optional<LogIndexer> indexer = Optional.empty();
     private long partBytes = PART_BYTES;
     private volatile boolean busy;
@@ -118,13 +120,14 @@ class MessageSearchTest {
     private MessageSearch search() {
         if (indexer.isEmpty()) {
             indexer = Optional.of(LogIndexer.start(
-                    log.of(leader.raft), leader.clock, new FileSystemDisk(), folder, partBytes, bytes -> busy));
+                    leader.raft, messageLog, leader.clock, new FileSystemDisk(), folder, partBytes, bytes -> busy));
         }
         return new MessageSearch(
                 indexer.get(),
-                log.of(leader.raft),
+                leader.raft,
+                messageLog,
                 new MessageSearch.Stored(
-                        leader.topics, leader.queues, new QueueReader(log, leader.topics), leader.waiting),
+                        leader.topics, leader.queues, new QueueReader(messageLog, leader.topics), leader.waiting),
                 nanoClock);
     }
 

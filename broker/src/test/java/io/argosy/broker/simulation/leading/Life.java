@@ -13,6 +13,7 @@ import io.argosy.broker.leader.retention.RetentionConfig;
 import io.argosy.broker.leader.session.ProducerQuestions;
 import io.argosy.broker.leader.timer.Timer;
 import io.argosy.broker.leader.upgrade.LevelHold;
+import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.ClientCall;
 import io.argosy.broker.protocol.rocketmq.ClientCalls;
 import io.argosy.broker.protocol.rocketmq.LeaderCall;
@@ -84,6 +85,7 @@ final class Life implements Loops, Timers {
                         "g1",
                         machine.id(),
                         log,
+                        new MessageLog(log::log),
                         state,
                         Access.OPEN,
                         new TopicDefaults(

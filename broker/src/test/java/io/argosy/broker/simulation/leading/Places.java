@@ -1,6 +1,7 @@
 package io.argosy.broker.simulation.leading;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.topic.TopicTable;
@@ -37,8 +38,8 @@ final class Places {
             return;
         }
         ends.put(queue, end);
-        QueueReader reader =
-                new QueueReader(life.log().everything(), life.state().topics());
+        QueueReader reader = new QueueReader(
+                new MessageLog(life.log()::everything), life.state().topics());
         for (StoredMessage stored : reader.read(
                         life.state().queues().locate(topicId, queueId, from, (int) (end - from)), Long.MAX_VALUE)
                 .join()) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PublishBatch;
@@ -91,7 +92,7 @@ class QueueIndexTest {
         publish(0, 10, 3);
         publish(1, 10, 1);
         publish(0, 20, 2);
-        QueueReader reader = new QueueReader(leader.raft.log(), leader.topics);
+        QueueReader reader = new QueueReader(leader.messageLog, leader.topics);
         List<MessageRun> runs = leader.queues.locate(TOPIC, 0, 1, 3);
 
         String cached = texts(reader.read(runs, 1000).join());
@@ -110,8 +111,8 @@ class QueueIndexTest {
         publish(0, 10, 9);
         leader.raft.cacheEntries(false);
         AtomicInteger reads = new AtomicInteger();
-        QueueReader reader =
-                new QueueReader(counting(LogReader.class, leader.raft.log(), "read", reads), leader.topics);
+        QueueReader reader = new QueueReader(
+                new MessageLog(() -> counting(LogReader.class, leader.raft.log(), "read", reads)), leader.topics);
 
         for (int offset = 0; offset < 9; offset += 3) {
             List<StoredMessage> messages =
@@ -133,7 +134,8 @@ class QueueIndexTest {
         }
         leader.raft.cacheEntries(false);
         List<WeakReference<byte[]>> buffers = new ArrayList<>();
-        QueueReader reader = new QueueReader(inLargeBuffers(leader.raft.log(), buffers), leader.topics);
+        QueueReader reader =
+                new QueueReader(new MessageLog(() -> inLargeBuffers(leader.raft.log(), buffers)), leader.topics);
 
         List<StoredMessage> answer = new ArrayList<>();
         for (int offset = 0; offset < messages; offset++) {
@@ -175,7 +177,7 @@ class QueueIndexTest {
         publish(0, 20, 2);
         List<MessageRun> runs = leader.queues.locate(TOPIC, 0, 0, 10);
         leader.raft.trim(2);
-        QueueReader reader = new QueueReader(leader.raft.log(), leader.topics);
+        QueueReader reader = new QueueReader(leader.messageLog, leader.topics);
 
         assertThatThrownBy(() -> reader.read(runs, 1000).join())
                 .isInstanceOf(CompletionException.class)

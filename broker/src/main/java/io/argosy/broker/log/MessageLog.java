@@ -1,0 +1,77 @@
+package io.argosy.broker.log;
+
+import io.argosy.raft.Entry;
+import io.argosy.raft.RaftNode.DamagedEntryException;
+import io.argosy.raft.RaftNode.LogReader;
+import io.argosy.raft.RaftNode.NotCommittedException;
+import io.argosy.raft.RaftNode.TrimmedException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * Reads the committed entries of a replica's log. A replica has one instance, and all its readers use it, so this class
+ * alone decides where an entry comes from: Raft's tail cache or the local disk. It is thread-safe and has no thread or
+ * cache of its own.
+ *
+ * <p>A read whose first entry is unavailable fails with one of these exceptions:
+ *
+ * <ul>
+ *   <li>{@link TrimmedException}: retention has deleted the entry.
+ *   <li>{@link DamagedEntryException}: the entry is corrupt on this replica. Another replica may have an intact copy.
+ *   <li>{@link NotCommittedException}: the entry is not committed on this replica, or a snapshot is replacing the log.
+ * </ul>
+ *
+ * <p>Entries from one disk read share a buffer that may be much larger than they are. A caller that keeps an entry must
+ * keep {@link Entry#owned}.
+ */
+public final class MessageLog {
+
+    private final Supplier<LogReader> raftLog;
+
+    /** @param raftLog called for every read, because the log's readers are created before the Raft node starts */
+    public MessageLog(Supplier<LogReader> raftLog) {
+        this.raftLog = raftLog;
+    }
+
+    /** Returns the index of the oldest entry that can be read. Does not block. */
+    public long firstIndex() {
+        return raftLog.get().firstIndex();
+    }
+
+    /**
+     * Returns the index up to which the log must be trimmed to free {@code bytes} on the local disk, accurate to one
+     * segment file. Does not block.
+     */
+    public long trimIndexToFree(long bytes) {
+        return raftLog.get().indexBehind(bytes);
+    }
+
+    /** Returns the entry if it is in the tail cache. Does not block. */
+    public Optional<Entry> cached(long index) {
+        return raftLog.get().cached(index);
+    }
+
+    /** Reads consecutive entries on Raft's reader threads: at least one, and more until {@code bytesMax} is reached. */
+    public CompletableFuture<List<Entry>> read(long fromIndex, int bytesMax) {
+        return raftLog.get().read(fromIndex, bytesMax);
+    }
+
+    /** Reads like {@link #read}, but on the calling thread, which waits for the disk. */
+    public List<Entry> readBlocking(long fromIndex, int bytesMax) {
+        return raftLog.get().readBlocking(fromIndex, bytesMax);
+    }
+
+    /**
+     * Reads entries that need not be consecutive, with few large disk reads. The calling thread waits for the disk.
+     *
+     * @param indexes in ascending order
+     * @param buffer is overwritten; the returned payloads are views of it and are valid until it is reused
+     * @return the entries at the first indexes: at least one, and as many as fit into the buffer
+     */
+    public List<Entry> readScattered(long[] indexes, ByteBuffer buffer) {
+        return raftLog.get().readBlocking(indexes, 0, indexes.length, buffer);
+    }
+}

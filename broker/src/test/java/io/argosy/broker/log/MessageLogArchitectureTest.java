@@ -1,0 +1,49 @@
+package io.argosy.broker.log;
+
+import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.targetOwner;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import io.argosy.raft.RaftNode.LogReader;
+import org.junit.jupiter.api.Test;
+
+/** Checks that {@link MessageLog} is the broker's only reader of Raft log entries. */
+class MessageLogArchitectureTest {
+
+    private static final JavaClasses CLASSES = new ClassFileImporter()
+            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+            .importPackages("io.argosy.broker");
+
+    @Test
+    void onlyMessageLogReadsFromRaft() {
+        noClasses()
+                .that()
+                .doNotBelongToAnyOf(MessageLog.class)
+                .should()
+                .accessTargetWhere(targetOwner(assignableTo(LogReader.class)))
+                .check(CLASSES);
+    }
+
+    @Test
+    void messageLogIsCreatedInOnePlace() {
+        assertThat(CLASSES.get(MessageLog.class).getConstructorCallsToSelf()).hasSize(1);
+    }
+
+    @Test
+    void logPackageDependsOnNoOtherBrokerPackage() {
+        String log = MessageLog.class.getPackageName();
+
+        noClasses()
+                .that()
+                .resideInAPackage(log)
+                .should()
+                .dependOnClassesThat(resideInAPackage("io.argosy.broker..").and(resideOutsideOfPackage(log)))
+                .check(CLASSES);
+    }
+}
