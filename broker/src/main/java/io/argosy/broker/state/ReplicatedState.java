@@ -16,7 +16,10 @@ import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.topic.TopicTable;
 import java.util.List;
 
-/** The state machine with its parts: put together here alone, so that what is simulated is what runs. */
+/**
+ * The broker's state machine and all of its command appliers. The server and the simulator both assemble the state
+ * here, so the simulator runs the production wiring.
+ */
 public record ReplicatedState(
         BrokerStateMachine machine,
         FeatureLevel features,
@@ -31,7 +34,7 @@ public record ReplicatedState(
         ChangeLog changes,
         ConsumerRecords consumers) {
 
-    /** Loads what the store holds. */
+    /** Creates all appliers and loads their persisted state from the store. */
     public static ReplicatedState of(StateStore store) {
         FeatureLevel features = new FeatureLevel(store);
         TopicTable topics = new TopicTable(store);

@@ -20,18 +20,19 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Numbers what operators do, and keeps the newest of each room. Written on the applier thread, read by all.
+ * The audit log: numbers operator actions and retains the newest events of each bucket. The applier thread writes; any
+ * thread may read.
  *
- * <p>Changes of the first layout have no room: they push out each other, and nothing else does.
+ * <p>Events in the first layout have no bucket, and only other such events evict them.
  */
 public final class ChangeLog implements CommandApplier {
 
-    /** How many changes without a room are kept. */
+    /** The number of audit events without a bucket that are retained. */
     public static final int KEPT = 10_000;
 
     private static final byte[] PREFIX = "change:".getBytes(StandardCharsets.US_ASCII);
 
-    // Parts of a change, in the order of their rows.
+    // Row types of an audit event, in key order.
     private static final byte NOTE = 0;
     private static final byte OUTCOME = 1;
     private static final byte NOTE_IN_ROOM = 2;
@@ -40,27 +41,31 @@ public final class ChangeLog implements CommandApplier {
     private static final byte[] NO_ROOM = {};
 
     /**
-     * One change.
+     * One audit event.
      *
-     * @param note as it was proposed
-     * @param outcome as it was proposed; empty if it was never told
+     * @param note the serialized description of the operator's action
+     * @param outcome the serialized outcome of the action; empty if none was reported
      */
     public record Change(long number, long millis, ByteBuffer note, Optional<ByteBuffer> outcome) {}
 
-    /** @param value empty for a row that is deleted */
+    /**
+     * A pending write of one audit row.
+     *
+     * @param value empty to delete the row
+     */
     private record Row(long number, byte part, Optional<byte[]> value) {}
 
     private final List<Row> rows = new ArrayList<>();
-    /** Numbers of what each room holds, the oldest first. */
+    /** The audit event numbers in each bucket, oldest first. */
     private final Map<String, Deque<Long>> rooms = new HashMap<>();
 
     private final Set<Long> inRooms = new HashSet<>();
     private final StateStore store;
     private long last;
-    /** Of those without a room. */
+    /** The number of the newest audit event that has no bucket. */
     private long lastWithoutRoom;
 
-    /** Loads what the store holds. */
+    /** Loads the persisted state from the store. */
     public ChangeLog(StateStore store) {
         this.store = store;
         load(store);
@@ -88,7 +93,7 @@ public final class ChangeLog implements CommandApplier {
         });
     }
 
-    /** @return all that the room holds */
+    /** Adds an audit event to a bucket, and returns all event numbers in that bucket. */
     private Deque<Long> enter(String room, long number) {
         Deque<Long> held = rooms.computeIfAbsent(room, name -> new ArrayDeque<>());
         held.add(number);
@@ -101,12 +106,12 @@ public final class ChangeLog implements CommandApplier {
         return Set.of(Command.Kind.NOTE_CHANGE);
     }
 
-    /** The number of the change. */
+    /** Records an audit event or its outcome, and returns the event's number. */
     @Override
     public Object sequence(Entry entry, ByteBuffer payload, long entryTimeMillis) {
         NoteChange note = NoteChange.decode(payload);
         if (note.about() != NoteChange.NEW) {
-            // An outcome may come after its change was forgotten.
+            // An outcome may arrive after its audit event was evicted.
             if (inRooms.contains(note.about())) {
                 put(note.about(), OUTCOME_IN_ROOM, entryTimeMillis, NO_ROOM, note.content());
             } else if (note.about() > lastWithoutRoom - KEPT && note.about() <= lastWithoutRoom) {
@@ -162,16 +167,16 @@ public final class ChangeLog implements CommandApplier {
         rows.clear();
     }
 
-    /** As below, whatever their notes say. */
+    /** Returns the newest audit events first, without filtering by content. */
     public List<Change> newest(long before, long sinceMillis, int max) {
         return newest(before, sinceMillis, max, note -> true);
     }
 
     /**
-     * The newest first.
+     * Returns matching audit events, newest first.
      *
-     * @param before only those with a lower number; 0 for all
-     * @param wanted of their notes
+     * @param before the exclusive upper bound of event numbers; 0 for no bound
+     * @param wanted the filter on an event's serialized description
      */
     public List<Change> newest(long before, long sinceMillis, int max, Predicate<ByteBuffer> wanted) {
         List<Change> changes = new ArrayList<>();
@@ -201,7 +206,7 @@ public final class ChangeLog implements CommandApplier {
         return changes;
     }
 
-    /** Moves on to what follows the room. */
+    /** Reads the bucket name from a row and advances the buffer past it. */
     private static String roomOf(ByteBuffer row) {
         byte[] room = new byte[row.getShort() & 0xffff];
         row.get(room);

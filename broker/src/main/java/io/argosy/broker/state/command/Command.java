@@ -3,60 +3,63 @@ package io.argosy.broker.state.command;
 import java.nio.ByteBuffer;
 
 /**
- * What a COMMAND entry of the log says. Every payload begins with {@link #HEADER_BYTES} bytes: {@link Kind#code()}, the
- * layout version of that kind, and the timestamp (big endian); what follows is the kind's own business, documented in
- * this package.
+ * A state machine command: the payload of a COMMAND log entry. Every payload begins with a header of
+ * {@link #HEADER_BYTES} bytes: {@link Kind#code()}, the layout version of that kind, and the timestamp (big endian).
+ * The package documentation specifies the rest for each kind.
  */
 public interface Command {
 
-    /** Kind, layout version, timestamp. */
+    /** The size of the header: kind, layout version and timestamp. */
     int HEADER_BYTES = 10;
 
-    /** Codes are stored in the log and never change meaning. A replica that does not know one stops there (R60). */
+    /**
+     * The command types. Their codes are stored in the log and never change meaning. A replica stops at an entry whose
+     * code it does not know (R60).
+     */
     enum Kind {
         PUBLISH(1),
         CREATE_TOPIC(2),
         DELETE_TOPIC(3),
-        /** Hand-outs, acknowledgements, visibility changes and committed offsets, coalesced. */
+        /** Records a batch of deliveries, acknowledgements, visibility changes and committed offsets. */
         CONSUME(4),
         TRIM_LOG(5),
-        /** One producer's messages for one queue, as {@link io.argosy.wire.batch.CompactBatch}. */
+        /** Publishes one producer's messages to one queue, as a {@link io.argosy.wire.batch.CompactBatch}. */
         PUBLISH_COMPACT(6),
-        /** From here on a newer feature level is in force; see {@code io.argosy.broker.state.feature}. */
+        /** Raises the feature level for all later entries; see {@code io.argosy.broker.state.feature}. */
         RAISE_LEVEL(7),
-        /** Changes settings of a topic, or the stage of the broker group. */
+        /** Changes the settings of a topic, or the lifecycle stage of the broker group. */
         CONFIGURE(8),
-        /** Messages that come into their queue later. */
+        /** Stores delayed or half messages, which are enqueued later. */
         HOLD(9),
-        /** Messages together with their cause. Codes that are left out are taken by what is planned. */
+        /** Enqueues messages atomically with the state change that causes it. Unused codes are reserved. */
         RELEASE(10),
-        /** A consumer group and its progress are forgotten. */
+        /** Deletes a consumer group and its progress. */
         DELETE_GROUP(12),
-        /** Changes settings of a consumer group. */
+        /** Changes the settings of a consumer group. */
         CONFIGURE_GROUP(13),
-        /** A message that waits is not to be delivered. */
+        /** Cancels a delayed message, or rolls back a half message. */
         WITHDRAW(14),
-        /** How some waiting messages ended needs to be remembered no longer. */
+        /** Removes the expired outcome records of canceled, rolled-back or committed messages. */
         FORGET(15),
-        /** What consumers of a group want waits for them while they are away. */
+        /** Stores the filters of a consumer group, so that they still apply while its consumers are offline. */
         KEEP_FILTERS(16),
-        /** What the whole cluster shares. */
+        /** Replaces the cluster-wide settings. */
         REPLACE_SETTINGS(17),
-        /** What an operator is about to change, or how that ended. */
+        /** Records an operator action, or its outcome, in the audit log. */
         NOTE_CHANGE(18),
-        /** A consumer group forgets one of its topics. */
+        /** Removes a consumer group's progress and filters for one topic. */
         FORGET_TOPIC(19),
-        /** A topic that was deleted for a day comes back, or is gone for good. */
+        /** Restores or purges a soft-deleted topic. */
         DELETED_TOPIC(20),
-        /** The same for a consumer group. */
+        /** Restores or purges a soft-deleted consumer group. */
         DELETED_GROUP(21),
-        /** Messages that wait for longer than the log is kept move into the state. */
+        /** Copies pending messages into the state store before their log entries are trimmed. */
         KEEP(22),
-        /** All messages of a {@link #HOLD_COMPACT} come into their queue. */
+        /** Enqueues all messages of a {@link #HOLD_COMPACT} entry. */
         RELEASE_COMPACT(24),
-        /** A compact batch whose messages come into their queue later. */
+        /** Stores a compact batch of delayed or half messages, which are enqueued later. */
         HOLD_COMPACT(25),
-        /** Small compact batches for several queues of one topic. */
+        /** Publishes small compact batches to several queues of one topic. */
         PUBLISH_MULTI(26),
         /** Changes the facts about pull and remoting consumers that the next leader needs. */
         RECORD_CONSUMERS(27);
@@ -84,16 +87,19 @@ public interface Command {
 
     Kind kind();
 
-    /** The leader's clock when it proposed, milliseconds since 1970; entry time is this, clamped to never go back. */
+    /**
+     * Returns the leader's clock at proposal, in epoch milliseconds. The entry time is this value, clamped so that it
+     * never decreases.
+     */
     long timestampMillis();
 
-    /** The payload of the entry. */
+    /** Serializes this command as the payload of a log entry. */
     ByteBuffer encode();
 
     /**
-     * The kind that a payload names.
+     * Returns the command kind in a payload's header.
      *
-     * @throws IllegalArgumentException if the payload has no whole header or an unknown kind
+     * @throws IllegalArgumentException if the header is incomplete or the kind is unknown
      */
     static Kind kindOf(ByteBuffer payload) {
         if (payload.remaining() < HEADER_BYTES) {
@@ -102,17 +108,17 @@ public interface Command {
         return Kind.ofCode(payload.get(payload.position()));
     }
 
-    /** The layout version that a payload with a whole header names. */
+    /** Returns the layout version in a payload's header, which must be complete. */
     static byte versionOf(ByteBuffer payload) {
         return payload.get(payload.position() + 1);
     }
 
-    /** The timestamp that a payload with a whole header carries. */
+    /** Returns the timestamp in a payload's header, which must be complete. */
     static long timestampMillisOf(ByteBuffer payload) {
         return payload.getLong(payload.position() + 2);
     }
 
-    /** Writes the header at the position of the target. */
+    /** Writes a command header at the target buffer's position. */
     static void putHeader(ByteBuffer target, Kind kind, byte version, long timestampMillis) {
         target.put(kind.code()).put(version).putLong(timestampMillis);
     }

@@ -3,15 +3,16 @@ package io.argosy.broker.state.command;
 import java.nio.ByteBuffer;
 
 /**
- * Changes the stage of the broker group, as a CONFIGURE command. Layout: see the package.
+ * The CONFIGURE command that changes the lifecycle stage of the broker group. The package documentation specifies the
+ * layout.
  *
- * @param emptyAtIndex for {@link Stage#GONE}: the last entry that was applied when nothing was found to be left.
- *     Nothing changes unless this is the very next entry, because another one may have brought a message
+ * @param emptyAtIndex for {@link Stage#GONE}: the applied index at which the broker group was found empty. The command
+ *     takes effect only if it is the very next entry, because an entry in between may have stored a message
  */
 public record ConfigureBrokerGroup(long timestampMillis, Stage stage, long emptyAtIndex) implements Command {
     private static final byte SUBJECT = 2;
 
-    /** Whether a CONFIGURE command is about the broker group. */
+    /** Returns whether a CONFIGURE payload targets the broker group rather than a topic. */
     public static boolean isIn(ByteBuffer payload) {
         return payload.remaining() > HEADER_BYTES && payload.get(payload.position() + HEADER_BYTES) == SUBJECT;
     }

@@ -3,14 +3,15 @@ package io.argosy.broker.state.command;
 import java.nio.ByteBuffer;
 
 /**
- * Changes settings of a consumer group, and creates it if there is none. Layout: see the package.
+ * The command that changes a consumer group's settings, creating the group if necessary. The package documentation
+ * specifies the layout.
  *
- * @param copy they are all that another broker group has, and replace those here if they are newer; from feature level
- *     8 on
+ * @param copy whether these are the complete settings from another broker group, which replace the local ones only if
+ *     newer; from feature level 8 on
  */
 public record ConfigureGroup(long timestampMillis, String name, GroupSettings settings, boolean copy)
         implements Command {
-    /** An operator's change. */
+    /** Creates the command for an operator's change, as opposed to a copy from another broker group. */
     public ConfigureGroup(long timestampMillis, String name, GroupSettings settings) {
         this(timestampMillis, name, settings, false);
     }

@@ -3,15 +3,15 @@ package io.argosy.broker.state.command;
 import java.nio.ByteBuffer;
 
 /**
- * Changes settings of a topic, as a CONFIGURE command; nothing changes if it does not exist.
+ * The CONFIGURE command that changes a topic's settings. It has no effect if the topic does not exist.
  *
- * @param copy they are those of another broker group, and count only if they are newer; from feature level 9 on
+ * @param copy whether the settings come from another broker group and apply only if newer; from feature level 9 on
  */
 public record ConfigureTopic(long timestampMillis, String name, TopicSettings settings, boolean copy)
         implements Command {
     private static final byte SUBJECT = 1;
 
-    /** An operator's change. */
+    /** Creates the command for an operator's change, as opposed to a copy from another broker group. */
     public ConfigureTopic(long timestampMillis, String name, TopicSettings settings) {
         this(timestampMillis, name, settings, false);
     }

@@ -6,11 +6,11 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Creates a topic unless one of that name exists; then nothing changes, so that two first messages may race.
+ * The command that creates a topic. It has no effect if the name exists, so concurrent auto-creations are safe.
  *
- * @param name legal, checked by the proposer
- * @param retention how long messages are kept at least
- * @param changedMillis of its settings, see {@link ChangeTime}; not 0 from feature level 9 on
+ * @param name the topic name, validated by the proposer
+ * @param retention the minimum time for which messages are retained
+ * @param changedMillis the modification time of the settings, see {@link ChangeTime}; nonzero from feature level 9 on
  */
 public record CreateTopic(
         long timestampMillis,
@@ -24,14 +24,14 @@ public record CreateTopic(
 
     public static final Duration RETENTION_DEFAULT = Duration.ofDays(3);
 
-    /** One topic never needs more: consumers share a queue. */
+    /** The maximum number of queues per topic. More are never needed, because consumers can share a queue. */
     public static final int QUEUE_COUNT_MAX = 1 << 16;
 
     private static final byte VERSION = 1;
-    /** As version 1, then {@link TopicSettings}; for what the first format could not say. */
+    /** Layout version 2: version 1 followed by {@link TopicSettings}, for settings that version 1 cannot express. */
     private static final byte VERSION_SETTINGS = 2;
 
-    /** As every program knows it. */
+    /** Creates the command with default settings, which every broker version can apply. */
     public CreateTopic(long timestampMillis, String name, int queueCount, Duration retention) {
         this(timestampMillis, name, queueCount, retention, WhenFull.DELETE_OLDEST, TopicType.NORMAL);
     }

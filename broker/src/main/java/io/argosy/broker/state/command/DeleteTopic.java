@@ -3,16 +3,17 @@ package io.argosy.broker.state.command;
 import java.nio.ByteBuffer;
 
 /**
- * Deletes a topic and its messages; nothing changes if it does not exist. No other topic ever gets its id.
+ * The command that deletes a topic and its messages. It has no effect if the topic does not exist. The topic id is
+ * never reused.
  *
- * @param untilMillis it can come back until then, from feature level 9 on; 0: it is gone for good
+ * @param untilMillis the deadline for restoring the topic, from feature level 9 on; 0 deletes it permanently
  */
 public record DeleteTopic(long timestampMillis, String name, long untilMillis) implements Command {
 
     private static final byte VERSION_FOR_GOOD = 1;
     private static final byte VERSION_FOR_A_DAY = 2;
 
-    /** For good. */
+    /** Creates a command that deletes the topic permanently. */
     public DeleteTopic(long timestampMillis, String name) {
         this(timestampMillis, name, 0);
     }

@@ -4,18 +4,21 @@ import io.argosy.broker.state.command.Command.Kind;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 
-/** What the bytes of commands have in common. */
+/** Encodes and decodes the header that all commands share. */
 final class Fixed {
 
-    /** Of the layout, where a kind has no other. */
+    /** The default layout version. */
     private static final byte VERSION = 1;
 
-    /** Of settings that come from another broker group. */
+    /** The layout version that marks settings copied from another broker group. */
     private static final byte VERSION_COPY = 2;
 
     private Fixed() {}
 
-    /** Of a command with settings. */
+    /**
+     * Returns the layout version of a settings command, which depends on whether it is a copy from another broker
+     * group.
+     */
     static byte version(boolean copy) {
         return copy ? VERSION_COPY : VERSION;
     }
@@ -24,13 +27,13 @@ final class Fixed {
         return payload.remaining() >= Command.HEADER_BYTES && Command.versionOf(payload) == VERSION_COPY;
     }
 
-    /** Reads a command from what follows its header. */
+    /** Decodes a command from the bytes after its header. */
     @FunctionalInterface
     interface Body<C> {
         C read(long timestampMillis, ByteBuffer rest);
     }
 
-    /** Room for the command, with its header. */
+    /** Allocates the buffer for a command and writes its header. */
     static ByteBuffer begin(Command command, int bodyBytes) {
         return begin(command, VERSION, bodyBytes);
     }
@@ -45,7 +48,11 @@ final class Fixed {
         return decode(payload, kind, VERSION, body);
     }
 
-    /** @throws IllegalArgumentException if the payload is no whole command of that kind and version */
+    /**
+     * Validates the header and decodes the command's body.
+     *
+     * @throws IllegalArgumentException if the payload is truncated, or has another kind or version
+     */
     static <C> C decode(ByteBuffer payload, Kind kind, byte version, Body<C> body) {
         if (Command.kindOf(payload) != kind || Command.versionOf(payload) != version) {
             throw new IllegalArgumentException("not a " + kind + " command of version " + version);

@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * It need not be remembered any longer how waiting messages ended. Applies only to messages whose time to be remembered
- * is over.
+ * The command that removes the outcome records of canceled, rolled-back or committed messages. It applies only to
+ * records that have expired.
  *
- * @param tickets under which they waited
+ * @param tickets the tickets that identify the formerly pending messages
  */
 public record Forget(long timestampMillis, List<Long> tickets) implements Command {
 

@@ -10,22 +10,21 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Settings of a consumer group, in commands and in its row. What is empty is not said: in a command it stays, in a row
- * it is as for every group.
- *
+ * The settings of a consumer group, as used in commands and in the group's stored row. An empty value means "unchanged"
+ * in a command and "default" in a row.
  * <pre>
  * id  value
- *  2  how often a message is handed out at most (4)
- *  3  delays after failed attempts, milliseconds (8 each)
- *  4  where the group begins in a queue that it never read (1): 1 earliest, 2 latest
- *  5  the group gets nothing until then, milliseconds since 1970 (8), and why, UTF-8
- *  6  how long a filter counts after its last consumer left, milliseconds (8); from feature level 6 on
- *  7  when they were changed (8), {@link ChangeTime}; from feature level 9 on
- *  8  what the group does if everything fails (1): 1 wait, 2 go on; from feature level 9 on
+ *  2  maximum delivery attempts (4)
+ *  3  redelivery delays after failed attempts, milliseconds (8 each)
+ *  4  starting position in a queue that the group has never read (1): 1 earliest, 2 latest
+ *  5  end of a pause, epoch milliseconds (8), and its reason, UTF-8
+ *  6  how long a filter applies after its last consumer left, milliseconds (8); from feature level 6 on
+ *  7  modification time (8), {@link ChangeTime}; from feature level 9 on
+ *  8  behavior when all messages fail (1): 1 back off, 2 continue; from feature level 9 on
  * 10  acknowledgement timeout, milliseconds (8); from feature level 11 on
  * </pre>
- *
- * 1 and 9 occur only in rows. In a command a number of 0 and no delays at all mean: as for every group, from now on.
+ * Ids 1 and 9 occur only in rows. In a command, the value 0 or an empty list of delays resets the setting to its
+ * default.
  */
 public record GroupSettings(
         Optional<Integer> attempts,
@@ -40,7 +39,7 @@ public record GroupSettings(
     public static final GroupSettings NONE =
             new GroupSettings(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
 
-    /** A filter counts for that time after its last consumer left. */
+    /** The default time for which a filter still applies after its last consumer left. */
     public static final Duration KEEP_FILTERS_DEFAULT = Duration.ofDays(1);
 
     /** The shortest acknowledgement timeout. */
@@ -61,24 +60,27 @@ public record GroupSettings(
     private static final byte IF_ALL_FAIL = 8;
     private static final byte ACK_TIMEOUT = 10;
 
-    /** Its own, or those of every group. */
+    /** Returns the maximum number of delivery attempts: the group's own setting, or the default. */
     public int attemptsInForce() {
         return attempts.orElse(SettingsPolicy.DEFAULT.deliveryAttempts());
     }
 
-    /** Its own, or those of every group. */
+    /** Returns the redelivery delays: the group's own setting, or the default. */
     public List<Duration> delaysInForce() {
         return delays.orElse(SettingsPolicy.DEFAULT.redeliveryDelays());
     }
 
-    /** Attempts of its own are a promise that dead letters come after so many. */
+    /**
+     * Returns whether the group backs off when all messages fail. By default it does, unless it has its own attempt
+     * limit, which promises dead-lettering after that many attempts.
+     */
     public boolean waitsIfAllFail() {
         return ifAllFail.map(IfAllFail.WAIT::equals).orElse(attempts.isEmpty());
     }
 
-    /** Codes are stored. */
+    /** The behavior of a consumer group when all of its messages fail. The codes are persisted. */
     public enum IfAllFail {
-        /** In commands alone. */
+        /** Resets the setting to its default; occurs only in commands. */
         DEFAULT(0),
         WAIT(1),
         GO_ON(2);
@@ -99,7 +101,7 @@ public record GroupSettings(
         }
     }
 
-    /** Codes are stored. */
+    /** The starting position in a queue that the consumer group has never read. The codes are persisted. */
     public enum Start {
         EARLIEST(1),
         LATEST(2);
@@ -120,20 +122,24 @@ public record GroupSettings(
         }
     }
 
-    /** @param untilMillis since 1970; 0 = it is over */
+    /**
+     * A pause of all deliveries to a consumer group.
+     *
+     * @param untilMillis the end of the pause in epoch milliseconds; 0 resumes the group
+     */
     public record Pause(long untilMillis, String reason) {}
 
     public GroupSettings {
         delays = delays.map(List::copyOf);
     }
 
-    /** Those of feature level 3. */
+    /** Creates settings with only the values that feature level 3 supports. */
     public GroupSettings(
             Optional<Integer> attempts, Optional<List<Duration>> delays, Optional<Start> start, Optional<Pause> pause) {
         this(attempts, delays, start, pause, Optional.empty());
     }
 
-    /** Without a time. */
+    /** Creates settings without a modification time. */
     public GroupSettings(
             Optional<Integer> attempts,
             Optional<List<Duration>> delays,
@@ -143,12 +149,12 @@ public record GroupSettings(
         this(attempts, delays, start, pause, keepFilters, Optional.empty(), Optional.empty(), 0);
     }
 
-    /** These, and for how long filters are kept. */
+    /** Returns these settings with another retention time for the filters of offline consumers. */
     public GroupSettings keepingFilters(Optional<Duration> time) {
         return new GroupSettings(attempts, delays, start, pause, time, ifAllFail, ackTimeout, changedMillis);
     }
 
-    /** These, and what the group does if everything fails. */
+    /** Returns these settings with another behavior for when all messages fail. */
     public GroupSettings ifAllFail(Optional<IfAllFail> what) {
         return new GroupSettings(attempts, delays, start, pause, keepFilters, what, ackTimeout, changedMillis);
     }
@@ -158,19 +164,20 @@ public record GroupSettings(
         return new GroupSettings(attempts, delays, start, pause, keepFilters, ifAllFail, timeout, changedMillis);
     }
 
-    /** Whether the group passes over what a topic had before it came. */
+    /** Returns whether the group starts at the latest offset, skipping messages stored before it subscribed. */
     public boolean startsAtTheEnd() {
         return start.equals(Optional.of(Start.LATEST));
     }
 
-    /** These, changed at that time. */
+    /** Returns these settings with another modification time. */
     public GroupSettings changedAt(long millis) {
         return new GroupSettings(attempts, delays, start, pause, keepFilters, ifAllFail, ackTimeout, millis);
     }
 
     /**
-     * Whether these win over the others. Of two that were changed at the same time, the larger bytes do. Those without
-     * a time were made for one broker group alone, and win only where there are none.
+     * Returns whether these settings take precedence over the others. The later modification time wins, and ties are
+     * broken by comparing the encoded bytes. Settings without a time were meant for one broker group only, and win only
+     * against empty settings.
      */
     public boolean isNewerThan(GroupSettings other) {
         if (changedMillis != other.changedMillis) {
@@ -179,7 +186,7 @@ public record GroupSettings(
         return (changedMillis != 0 || other.equals(NONE)) && Arrays.compare(encode(), other.encode()) > 0;
     }
 
-    /** Whether a group with these is served otherwise than one without settings. */
+    /** Returns whether these settings make a group behave differently from a group without settings. */
     public boolean matter(long nowMillis) {
         return attempts.isPresent()
                 || delays.isPresent()
@@ -190,7 +197,7 @@ public record GroupSettings(
                 || pause.filter(until -> until.untilMillis > nowMillis).isPresent();
     }
 
-    /** These, changed by what the others say; the time stays. */
+    /** Returns these settings overridden by the values present in {@code other}. The modification time is unchanged. */
     public GroupSettings changedBy(GroupSettings other) {
         return new GroupSettings(
                 other.attempts.or(() -> attempts).filter(number -> number > 0),
@@ -203,7 +210,7 @@ public record GroupSettings(
                 changedMillis);
     }
 
-    /** How many attributes there are. */
+    /** Returns the number of attributes that {@link #encode} writes. */
     public int count() {
         return (attempts.isPresent() ? 1 : 0)
                 + (delays.isPresent() ? 1 : 0)
@@ -215,7 +222,7 @@ public record GroupSettings(
                 + (changedMillis != 0 ? 1 : 0);
     }
 
-    /** Each with its id (1), length (2) and value. */
+    /** Encodes each attribute as id (1 byte), length (2 bytes) and value. */
     public byte[] encode() {
         byte[] reason = pause.map(Pause::reason).orElse("").getBytes(StandardCharsets.UTF_8);
         int delayBytes = 8 * delays.map(List::size).orElse(0);
@@ -243,9 +250,9 @@ public record GroupSettings(
     }
 
     /**
-     * These, and the next attribute of the source.
+     * Reads one attribute value from the source, and returns these settings with that attribute.
      *
-     * @throws IllegalArgumentException if it is unknown
+     * @throws IllegalArgumentException if the attribute is unknown
      */
     public GroupSettings with(byte id, ByteBuffer source, int length) {
         int end = source.position() + length;

@@ -5,16 +5,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Messages that come into their queue at a later time, or when their transaction is committed.
+ * The command that stores pending messages, which are enqueued at their delivery time or when their transaction
+ * commits.
  *
- * @param untils one per message
- * @param user who sent them, empty if that is not known; only his producers are asked how a transaction ended
+ * @param untils the release condition of each message
+ * @param user the sender, or empty if unknown; only this user's producers receive transaction status checks
  */
 public record Hold(long timestampMillis, List<Until> untils, PublishBatch messages, String user) implements Command {
 
     private static final byte VERSION = 1;
 
-    /** Names the user. */
+    /** The layout version that includes the sending user. */
     private static final byte VERSION_WITH_USER = 2;
 
     public Hold {
@@ -24,7 +25,7 @@ public record Hold(long timestampMillis, List<Until> untils, PublishBatch messag
         }
     }
 
-    /** Of nobody that is known. */
+    /** Creates the command for messages whose sender is unknown. */
     public Hold(long timestampMillis, List<Until> untils, PublishBatch messages) {
         this(timestampMillis, untils, messages, "");
     }

@@ -4,11 +4,12 @@ import io.argosy.wire.batch.CompactBatch;
 import java.nio.ByteBuffer;
 
 /**
- * {@link Hold} for a compact batch: message i waits under the ticket of the entry and i.
+ * The equivalent of {@link Hold} for a compact batch. Each message's ticket consists of the entry's log index and the
+ * message's ordinal.
  *
- * @param user who sent them, empty if that is not known; only his producers are asked how a transaction ended
- * @param topic as their producer calls it: it gets them back when it is asked
- * @param batch one that {@link CompactBatch#waits}, with its topic id
+ * @param user the sender, or empty if unknown; only this user's producers receive transaction status checks
+ * @param topic the topic name that the producer used, which transaction status checks send back to it
+ * @param batch a batch with its topic id, for which {@link CompactBatch#waits} is true
  */
 public record HoldCompact(long timestampMillis, String user, String topic, CompactBatch batch) implements Command {
 

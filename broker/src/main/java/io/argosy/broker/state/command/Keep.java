@@ -5,22 +5,25 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Messages that wait in a part of the log that is about to be trimmed move into the state. Applies to those that still
- * wait in the log; they keep their tickets and their times.
+ * The command that copies pending messages into the state store because their log entries are about to be trimmed. It
+ * applies only to messages that are still pending in the log. Their tickets and delivery times do not change.
  */
 public record Keep(long timestampMillis, List<Message> messages, List<Batch> batches) implements Command {
 
-    /** What the entry has of each message, beside its bytes. */
+    /** The encoded size of each message in addition to its own bytes. */
     public static final int MESSAGE_OVERHEAD_BYTES = 16;
 
     /**
-     * What only the log knew of a message.
+     * The parts of a pending message that only its log entry had.
      *
-     * @param tagHash as the queue index has it
+     * @param tagHash the hash of the tag, as stored in the queue index
      */
     public record Message(long ticket, int tagHash, ByteBuffer bytes) {}
 
-    /** A whole entry again: as single ones, small messages would take several times the room that a trim frees. */
+    /**
+     * A copy of a whole HOLD_COMPACT entry. Copied individually, small messages would take several times the space that
+     * the trim frees.
+     */
     public record Batch(long logIndex, HoldCompact hold) {}
 
     public Keep {
@@ -32,7 +35,7 @@ public record Keep(long timestampMillis, List<Message> messages, List<Batch> bat
         this(timestampMillis, messages, List.of());
     }
 
-    /** Of messages, with all those in the batches. */
+    /** Returns the number of messages, including those in the batches. */
     public int count() {
         return messages.size()
                 + batches.stream().mapToInt(each -> each.hold.batch().count()).sum();
@@ -86,7 +89,7 @@ public record Keep(long timestampMillis, List<Message> messages, List<Batch> bat
         });
     }
 
-    /** Takes a length, and so many bytes. */
+    /** Reads a length-prefixed byte range and advances the buffer past it. */
     private static ByteBuffer sized(ByteBuffer rest) {
         int length = rest.getInt();
         ByteBuffer bytes = rest.slice(rest.position(), length);

@@ -6,10 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What consumers of a group want of a topic: it waits for them while they are away. Nothing changes if there is no such
- * group. Layout: see the package.
+ * The command that stores a consumer group's filters for a topic, so that matching messages are not skipped while their
+ * consumers are offline. It has no effect if the group does not exist. The package documentation specifies the layout.
  *
- * @param filters those that are left out stay as they are
+ * @param filters the filters to add, update or remove; other stored filters are unchanged
  */
 public record KeepFilters(long timestampMillis, String group, int topicId, List<KeptFilter> filters)
         implements Command {
@@ -32,7 +32,7 @@ public record KeepFilters(long timestampMillis, String group, int topicId, List<
         return payload.putInt(topicId).put(list).flip();
     }
 
-    /** As filters lie in commands and in the state. */
+    /** Encodes a list of filters in the format that commands and the state store share. */
     public static byte[] encode(List<KeptFilter> filters) {
         List<byte[]> expressions = filters.stream()
                 .map(filter -> Texts.encode(filter.expression()))
@@ -48,7 +48,11 @@ public record KeepFilters(long timestampMillis, String group, int topicId, List<
         return list.array();
     }
 
-    /** @throws BufferUnderflowException if the bytes are cut short */
+    /**
+     * Decodes a list of filters.
+     *
+     * @throws BufferUnderflowException if the bytes are truncated
+     */
     public static List<KeptFilter> decodeList(ByteBuffer source) {
         List<KeptFilter> filters = new ArrayList<>();
         for (int left = source.getShort() & 0xffff; left > 0; left--) {

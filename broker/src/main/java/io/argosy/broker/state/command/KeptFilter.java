@@ -3,14 +3,14 @@ package io.argosy.broker.state.command;
 import java.util.Comparator;
 
 /**
- * A filter of a consumer group in a topic, which counts for some time after its last consumer left.
+ * A consumer group's filter for a topic, which still applies for some time after its last consumer left.
  *
- * @param sql a condition; else tags
- * @param usedMillis when a consumer had it last, since 1970; 0 in a command: it counts no longer
+ * @param sql true for a SQL92 expression, false for a tag expression
+ * @param usedMillis when a consumer last used the filter, in epoch milliseconds; 0 in a command removes the filter
  */
 public record KeptFilter(boolean sql, String expression, long usedMillis) {
 
-    /** Whatever the time is: equal ones want the same. */
+    /** Compares filters by type and expression, ignoring when they were last used. */
     public static final Comparator<KeptFilter> BY_EXPRESSION =
             Comparator.comparing(KeptFilter::sql).thenComparing(KeptFilter::expression);
 }

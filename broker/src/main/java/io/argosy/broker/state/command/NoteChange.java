@@ -3,12 +3,13 @@ package io.argosy.broker.state.command;
 import java.nio.ByteBuffer;
 
 /**
- * An operator is about to change something, or a change has ended. Layout: see the package.
+ * The command that records an operator action in the audit log before it runs, or records its outcome afterwards. The
+ * package documentation specifies the layout.
  *
- * @param about the change whose outcome this is; {@link #NEW} for a new one
- * @param room in which the new one is kept, beside others of its kind; empty for the one room of the first layout
- * @param kept how many that room holds
- * @param content for those that show it; position to limit is the whole of it
+ * @param about the number of the audit event whose outcome this is; {@link #NEW} for a new event
+ * @param room the bucket that retains the new event; empty for the first layout, which has no buckets
+ * @param kept the capacity of that bucket
+ * @param content the serialized event or outcome, from position to limit; opaque to the state machine
  */
 public record NoteChange(long timestampMillis, long about, String room, int kept, ByteBuffer content)
         implements Command {
@@ -25,7 +26,10 @@ public record NoteChange(long timestampMillis, long about, String room, int kept
         }
     }
 
-    /** In the layout that every program with this command knows. */
+    /**
+     * Creates the command in the first layout, without a bucket, which every broker version with an audit log can
+     * apply.
+     */
     public NoteChange(long timestampMillis, long about, ByteBuffer content) {
         this(timestampMillis, about, "", 0, content);
     }

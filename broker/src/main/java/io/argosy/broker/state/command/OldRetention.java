@@ -3,17 +3,18 @@ package io.argosy.broker.state.command;
 import java.time.Duration;
 
 /**
- * What counts for a while after a retention was shortened.
+ * The previous retention of a topic, which still applies for a grace period after the retention was shortened.
  *
- * @param untilMillis since 1970
- * @param retention zero in commands: it is the one that counts when they are applied
+ * @param untilMillis the end of the grace period, in epoch milliseconds
+ * @param retention the previous retention; zero in commands, where it means the retention in effect when the command is
+ *     applied
  */
 public record OldRetention(long untilMillis, Duration retention) {
 
-    /** The new retention counts at once. */
+    /** No grace period: the new retention applies immediately. */
     public static final OldRetention NONE = new OldRetention(0, Duration.ZERO);
 
-    /** For a command of that time. */
+    /** Returns a one-hour grace period for a command proposed at the given time. */
     public static OldRetention forAnHour(long nowMillis) {
         return new OldRetention(nowMillis + Undo.RETENTION.toMillis(), Duration.ZERO);
     }

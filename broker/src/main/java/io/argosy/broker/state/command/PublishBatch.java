@@ -4,8 +4,9 @@ import io.argosy.wire.batch.BytesHash;
 import java.nio.ByteBuffer;
 
 /**
- * Messages for one queue, as their clients sent them; all stored or, those that were stored before, answered as
- * duplicates. A view of the payload; immutable. Layout: see the package.
+ * The PUBLISH command: messages for one queue, in the bytes that their clients sent. Each message is either stored or
+ * reported as a duplicate. An instance is an immutable view of the payload, whose layout the package documentation
+ * specifies.
  */
 public final class PublishBatch implements Command {
 
@@ -25,7 +26,8 @@ public final class PublishBatch implements Command {
     }
 
     /**
-     * @param payload position to limit; kept
+     * Wraps a payload, from position to limit, without copying it.
+     *
      * @throws IllegalArgumentException if the bytes are not a PUBLISH command of a known version
      */
     public static PublishBatch of(ByteBuffer payload) {
@@ -65,7 +67,7 @@ public final class PublishBatch implements Command {
         return payload.getInt(start + 14);
     }
 
-    /** Both halves 0 if duplicates are not to be looked for. */
+    /** Returns the upper half of the hash of the producer's client id. Both halves are 0 if deduplication is off. */
     public long clientHashHigh() {
         return payload.getLong(start + 18);
     }
@@ -82,17 +84,20 @@ public final class PublishBatch implements Command {
         return payload.getInt(start + TABLE_POSITION + ordinal * MESSAGE_OVERHEAD_BYTES);
     }
 
-    /** {@link BytesHash#ofTag} of the message's tag, 0 without one. */
+    /** Returns the {@link BytesHash#ofTag} of the message's tag, or 0 if it has no tag. */
     public int tagHash(int ordinal) {
         return payload.getInt(start + TABLE_POSITION + ordinal * MESSAGE_OVERHEAD_BYTES + 4);
     }
 
-    /** Where the first message begins in {@link #encode()}; the others follow without a gap. */
+    /** Returns the position of the first message in {@link #encode()}. The other messages follow without gaps. */
     public int messagesPosition() {
         return start + TABLE_POSITION + count * MESSAGE_OVERHEAD_BYTES;
     }
 
-    /** Where a message begins in {@link #encode()}, or where the last one ends; steps over those before it. */
+    /**
+     * Returns the position of a message in {@link #encode()}, or the end of the last message if the ordinal equals the
+     * count. Takes linear time.
+     */
     public int positionOf(int ordinal) {
         int position = messagesPosition();
         for (int i = 0; i < ordinal; i++) {
@@ -101,7 +106,7 @@ public final class PublishBatch implements Command {
         return position;
     }
 
-    /** The bytes of one message; steps over those before it. */
+    /** Returns a view of one message's bytes. Takes time linear in the ordinal. */
     public ByteBuffer message(int ordinal) {
         return payload.slice(positionOf(ordinal), messageLength(ordinal));
     }
@@ -111,7 +116,10 @@ public final class PublishBatch implements Command {
         return payload.duplicate();
     }
 
-    /** Some of the messages that follow each other: copied, unless they are all. */
+    /**
+     * Returns a batch with a consecutive range of these messages. The messages are copied unless the range is the whole
+     * batch.
+     */
     public PublishBatch part(int first, int partCount) {
         if (partCount == count) {
             return this;
@@ -129,14 +137,12 @@ public final class PublishBatch implements Command {
         return part.build();
     }
 
-    /** What comes before the messages themselves. */
+    /** Returns the size of the header and the message table, which precede the message bytes. */
     public static int overheadBytes(int count) {
         return TABLE_POSITION + count * MESSAGE_OVERHEAD_BYTES;
     }
 
-    /**
-     * Collects messages into one payload, each copied once. Counts and bytes must be known before.
-     */
+    /** Builds a payload, copying each message once. The message count and total size must be known in advance. */
     public static final class Builder {
 
         private final byte[] bytes;
@@ -176,10 +182,13 @@ public final class PublishBatch implements Command {
         }
     }
 
-    /** 128-bit hash of a producer's client id; message ids of different producers may collide (D15). */
+    /**
+     * The 128-bit hash of a producer's client id. Deduplication needs it because message ids of different producers may
+     * collide (D15).
+     */
     public record ClientHash(long high, long low) {
 
-        /** Duplicates are not looked for. */
+        /** The value that turns deduplication off for a batch. */
         public static final ClientHash NONE = new ClientHash(0, 0);
 
         public static ClientHash of(String clientId) {

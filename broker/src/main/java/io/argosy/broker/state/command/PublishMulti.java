@@ -6,10 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Small compact batches for several queues of one topic, in one log entry. Each batch is deduplicated and stored
- * independently of the others. The ordinals of the messages count through the whole entry.
+ * The command that publishes small compact batches to several queues of one topic in one log entry. Each batch is
+ * deduplicated and stored independently. Message ordinals run through the whole entry.
  *
- * @param batches have no delivery times and no message groups, and at most 65,535 messages in total
+ * @param batches batches without delivery times or message groups, with at most 65,535 messages in total
  */
 public record PublishMulti(long timestampMillis, List<CompactBatch> batches) implements Command {
 
@@ -38,7 +38,7 @@ public record PublishMulti(long timestampMillis, List<CompactBatch> batches) imp
     }
 
     /**
-     * Returns the command with views of the payload.
+     * Decodes the command. Its batches are views of the payload, not copies.
      *
      * @throws IllegalArgumentException if the bytes are not a PUBLISH_MULTI command of a known version
      */

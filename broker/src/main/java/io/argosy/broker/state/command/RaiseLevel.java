@@ -3,8 +3,8 @@ package io.argosy.broker.state.command;
 import java.nio.ByteBuffer;
 
 /**
- * From here on the log may hold what this feature level brought. Proposed only when all members know it; a lower level
- * than the one in force changes nothing.
+ * The command that raises the feature level, after which the log may contain that level's formats. It is proposed only
+ * when all members support the level. A level below the current one has no effect.
  */
 public record RaiseLevel(long timestampMillis, int level) implements Command {
 

@@ -12,8 +12,10 @@ public record RecordConsumers(long timestampMillis, List<Change> changes) implem
     public static final int CHANGES_MAX = 1000;
 
     /**
-     * @param owner whose share of the table the record uses
-     * @param value 0 deletes the record, whichever owner it has
+     * An update or deletion of one consumer record.
+     *
+     * @param owner the user whose share of the table the record counts against
+     * @param value the new value; 0 deletes the record regardless of its owner
      */
     public record Change(String owner, UUID digest, long value) {}
 

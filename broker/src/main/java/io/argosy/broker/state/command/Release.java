@@ -6,11 +6,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Messages together with what brings them into their queue: both happen, or neither. So each happens once, even if the
- * leader changed in between. Layout: see the package.
+ * The command that enqueues messages atomically with the state change that causes it, such as the end of a delay or an
+ * acknowledgement. The messages are therefore enqueued exactly once, even across a failover. The package documentation
+ * specifies the layout.
  *
- * @param cause what must hold
- * @param messages without a client hash, unless a client sends them: the cause takes care of repetitions
+ * @param cause the precondition, and the state change to apply if it holds
+ * @param messages the messages to enqueue. They have a client hash only if a client sent them, because the cause
+ *     already prevents duplicates
  */
 public record Release(long timestampMillis, Cause cause, PublishBatch messages) implements Command {
 
@@ -20,10 +22,10 @@ public record Release(long timestampMillis, Cause cause, PublishBatch messages) 
     private static final byte TOGETHER = 5;
     private static final byte REDRIVE_TO_GROUP = 6;
 
-    /** Before the subject: header, number of parts, kind of the part. */
+    /** The position of the encoded cause, which follows the header, the number of parts and the part's kind. */
     private static final int SUBJECT_POSITION = HEADER_BYTES + 3;
 
-    /** Why the messages come now. */
+    /** The reason for enqueuing the messages, which is also the precondition of the command. */
     public sealed interface Cause {
 
         /** The message that this entry moves into or out of a dead-letter queue; empty for other causes. */
@@ -63,9 +65,10 @@ public record Release(long timestampMillis, Cause cause, PublishBatch messages) 
     }
 
     /**
-     * The time of waiting messages has come; holds for those that still wait.
+     * The cause for pending messages whose delivery time has come or whose transaction commits. Only messages that are
+     * still pending are enqueued.
      *
-     * @param tickets one per message
+     * @param tickets the ticket of each message
      */
     public record Due(List<Long> tickets) implements Cause {
         public Due {
@@ -88,10 +91,10 @@ public record Release(long timestampMillis, Cause cause, PublishBatch messages) 
     }
 
     /**
-     * A consumer group is done with a message: it becomes a dead letter, or is acknowledged {@link Together} with what
-     * was made of it. Holds if the lease with the nonce stands.
+     * A leased message that a consumer group acknowledges, either because it is dead-lettered or as an input of an
+     * atomic send ({@link Together}). The precondition is that its lease still has this nonce.
      *
-     * @param topicId where the message is
+     * @param topicId the topic that contains the leased message
      */
     public record Settled(String group, int topicId, int queueId, long offset, long nonce) implements Cause {
 
@@ -134,14 +137,17 @@ public record Release(long timestampMillis, Cause cause, PublishBatch messages) 
         }
     }
 
-    /** Where some of an entry's messages go: the next {@code count} ones after those of the places before this one. */
+    /**
+     * The target queue of the next {@code count} messages of an atomic send. Targets take the entry's messages in
+     * order.
+     */
     public record Place(int topicId, int queueId, int count) {}
 
     /**
-     * A client sends messages to several queues in one step, and is done with those that it made them of. Holds if all
-     * queues exist and all leases stand.
+     * The cause for an atomic send: a client publishes to several queues and acknowledges its input messages in one
+     * step. The precondition is that all queues exist and all leases are still valid.
      *
-     * @param settled messages of consumer groups, each with its lease
+     * @param settled the input messages to acknowledge, each with the nonce of its lease
      */
     public record Together(List<Place> places, List<Settled> settled) implements Cause {
 
@@ -229,7 +235,9 @@ public record Release(long timestampMillis, Cause cause, PublishBatch messages) 
         return payload.slice((int) lengthAt + 4, length);
     }
 
-    /** The only consumer group that receives the messages of a command of any kind; empty if all groups do. */
+    /**
+     * Returns the only consumer group that may receive the messages of a command of any kind; empty if all groups may.
+     */
     public static Optional<String> targetGroupOf(ByteBuffer payload) {
         if (Command.kindOf(payload) != Kind.RELEASE
                 || payload.get(payload.position() + SUBJECT_POSITION - 1) != REDRIVE_TO_GROUP) {
@@ -238,7 +246,7 @@ public record Release(long timestampMillis, Cause cause, PublishBatch messages) 
         return Optional.of(((RedriveToGroup) decode(payload).cause()).targetGroup());
     }
 
-    /** The command that stores messages: the payload itself, or the one inside of it. */
+    /** Returns the publish command nested in a release payload, or the payload itself for other command kinds. */
     public static ByteBuffer storedBy(ByteBuffer payload) {
         Kind kind = Command.kindOf(payload);
         if (kind == Kind.RELEASE_COMPACT) {

@@ -5,10 +5,10 @@ import java.nio.ByteBuffer;
 import java.util.stream.LongStream;
 
 /**
- * {@link Release} of all messages of a {@link HoldCompact}, in the batch that they came in. Holds for those that still
- * wait.
+ * The command that enqueues all messages of a {@link HoldCompact} entry in their original compact batch. As with
+ * {@link Release}, only messages that are still pending are enqueued.
  *
- * @param firstTicket the others count on from it
+ * @param firstTicket the ticket of the first message; the other tickets are consecutive
  */
 public record ReleaseCompact(long timestampMillis, long firstTicket, CompactBatch batch) implements Command {
 

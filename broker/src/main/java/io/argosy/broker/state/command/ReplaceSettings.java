@@ -4,11 +4,12 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 
 /**
- * The settings of the cluster, as a whole. Nothing changes if the group has newer ones. Layout: see the package.
+ * The command that replaces all cluster-wide settings. It has no effect if the broker group has newer settings. The
+ * package documentation specifies the layout.
  *
- * @param changed the version that was changed: nothing happens if the group has another one by now. {@link #COPY} for a
- *     copy, which replaces any older one
- * @param content for those that judge by it; position to limit is the whole of it
+ * @param changed the version that the change is based on, which must still be current; or {@link #COPY} for a copy from
+ *     another broker group, which replaces any older version
+ * @param content the serialized settings, from position to limit; opaque to the state machine
  */
 public record ReplaceSettings(long timestampMillis, long changed, SettingsVersion version, ByteBuffer content)
         implements Command {

@@ -4,16 +4,16 @@ import io.argosy.broker.state.command.Undo.Step;
 import java.nio.ByteBuffer;
 
 /**
- * Restores a deleted topic or consumer group, or removes it permanently. The result is an {@link Undo.Result}.
+ * The command that restores or purges a soft-deleted topic or consumer group. Its result is an {@link Undo.Result}.
  *
  * @param kind {@link Kind#DELETED_TOPIC} or {@link Kind#DELETED_GROUP}
- * @param id of the topic or consumer group
- * @param untilMillis for {@link Step#REPLACE}: until when the replaced topic or consumer group can be restored. For
- *     {@link Step#GONE}: the end of this deletion, so that a late entry does not end a later deletion
- * @param stamp for a topic and {@link Step#REPLACE}: the time of its settings, see {@link ChangeTime#ofReplacement}.
- *     For a consumer group: the lowest nonce of valid receipt handles, because older handles may belong to another
- *     consumer group that had the name meanwhile
- * @param name under which it is restored
+ * @param id the id of the topic or consumer group
+ * @param untilMillis for {@link Step#REPLACE}: the deadline for restoring the replaced topic or consumer group. For
+ *     {@link Step#GONE}: the restore deadline of this deletion, so that a delayed entry cannot purge a later deletion
+ * @param stamp for a topic and {@link Step#REPLACE}: the modification time of its settings, see
+ *     {@link ChangeTime#ofReplacement}. For a consumer group: the lowest nonce of valid receipt handles, because older
+ *     handles may belong to another consumer group that had the name meanwhile
+ * @param name the name under which the topic or consumer group is restored
  */
 public record ResolveDeletion(
         Kind kind, long timestampMillis, int id, Step step, long untilMillis, long stamp, String name)
@@ -30,12 +30,12 @@ public record ResolveDeletion(
         return new ResolveDeletion(Kind.DELETED_GROUP, timestampMillis, groupId, step, untilMillis, handlesFrom, name);
     }
 
-    /** Permanently removes the topic whose deletion ends at that time. */
+    /** Returns a command that purges the soft-deleted topic with this restore deadline. */
     public static ResolveDeletion purgeTopic(long timestampMillis, int topicId, long untilMillis) {
         return ofTopic(timestampMillis, topicId, Step.GONE, untilMillis, 0, "");
     }
 
-    /** Permanently removes the consumer group whose deletion ends at that time. */
+    /** Returns a command that purges the soft-deleted consumer group with this restore deadline. */
     public static ResolveDeletion purgeGroup(long timestampMillis, int groupId, long untilMillis) {
         return ofGroup(timestampMillis, groupId, Step.GONE, untilMillis, 0, "");
     }
@@ -52,7 +52,9 @@ public record ResolveDeletion(
         return payload.flip();
     }
 
-    /** @throws IllegalArgumentException if the bytes are no DELETED_TOPIC or DELETED_GROUP command of a known version */
+    /**
+     * @throws IllegalArgumentException if the bytes are not a DELETED_TOPIC or DELETED_GROUP command of a known version
+     */
     public static ResolveDeletion decode(ByteBuffer payload) {
         Kind kind = Command.kindOf(payload) == Kind.DELETED_GROUP ? Kind.DELETED_GROUP : Kind.DELETED_TOPIC;
         return Fixed.decode(

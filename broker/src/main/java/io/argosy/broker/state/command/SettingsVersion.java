@@ -4,12 +4,12 @@ import java.util.Comparator;
 import java.util.UUID;
 
 /**
- * Which settings of a cluster are newer than others.
+ * The version of the cluster-wide settings, which decides which of two copies is newer.
  *
- * @param cluster random, from the first change
- * @param era rises when another broker group becomes the home
- * @param home the broker group that takes changes
- * @param version rises with each change
+ * @param cluster the random cluster id, chosen at the first change
+ * @param era the epoch, which increases when another broker group becomes the home
+ * @param home the broker group that accepts changes
+ * @param version a counter that increases with each change
  */
 public record SettingsVersion(UUID cluster, int era, String home, long version) {
 
@@ -17,7 +17,10 @@ public record SettingsVersion(UUID cluster, int era, String home, long version) 
             .thenComparing(SettingsVersion::home)
             .thenComparingLong(SettingsVersion::version);
 
-    /** Settings of another cluster count only in a later era: an operator has chosen between the two. */
+    /**
+     * Returns whether this version supersedes the other. Settings with another cluster id win only with a higher era,
+     * which means that an operator has chosen between the two.
+     */
     public boolean isNewerThan(SettingsVersion other) {
         return cluster.equals(other.cluster) ? ORDER.compare(this, other) > 0 : era > other.era;
     }

@@ -6,15 +6,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Creates a topic that lies in other broker groups already, unless one of that name exists. The consumer groups that
- * read it there begin with its first message here, also those that begin at the end of what they never read: as one
- * entry, no message comes between. Layout: see the package.
+ * The command that extends a topic from other broker groups to this one. It has no effect if the name exists. Consumer
+ * groups that already read the topic elsewhere start at its first message here, even if they are configured to start at
+ * the latest offset. One entry creates both the topic and their progress, so no message can come in between. The
+ * package documentation specifies the layout.
  *
- * @param settings with queues, retention, when-full and permission
+ * @param settings must include the queue count, retention, full-log policy and permission
  */
 public record SpreadTopic(long timestampMillis, String name, TopicSettings settings, List<Reader> readers)
         implements Command {
-    /** Of CREATE_TOPIC. */
+    /** The layout version of CREATE_TOPIC that identifies this command. */
     private static final byte VERSION = 3;
 
     public SpreadTopic {
@@ -22,8 +23,10 @@ public record SpreadTopic(long timestampMillis, String name, TopicSettings setti
     }
 
     /**
-     * @param pulls its consumers commit offsets, and acknowledge no messages
-     * @param filters that count while their consumers are away
+     * A consumer group that already reads the topic in other broker groups.
+     *
+     * @param pulls whether its consumers commit offsets instead of acknowledging messages
+     * @param filters the filters that apply while its consumers are offline
      */
     public record Reader(String group, boolean pulls, List<KeptFilter> filters) {
         public Reader {
@@ -31,7 +34,7 @@ public record SpreadTopic(long timestampMillis, String name, TopicSettings setti
         }
     }
 
-    /** Whether a CREATE_TOPIC command is one of these. */
+    /** Returns whether a CREATE_TOPIC payload has the layout version of this command. */
     public static boolean isIn(ByteBuffer payload) {
         return payload.remaining() >= HEADER_BYTES && Command.versionOf(payload) == VERSION;
     }
@@ -62,7 +65,7 @@ public record SpreadTopic(long timestampMillis, String name, TopicSettings setti
         return bytes.array();
     }
 
-    /** @throws IllegalArgumentException if the bytes are not such a command */
+    /** @throws IllegalArgumentException if the bytes are not a CREATE_TOPIC command of version 3 */
     public static SpreadTopic decode(ByteBuffer payload) {
         return Fixed.decode(payload, Kind.CREATE_TOPIC, VERSION, (timestampMillis, rest) -> {
             String name = Texts.get(rest);

@@ -1,11 +1,14 @@
 package io.argosy.broker.state.command;
 
-/** How a broker group stands to its cluster. Codes are stored and never change meaning. */
+/** The lifecycle stage of a broker group in its cluster. The codes are persisted and never change meaning. */
 public enum Stage {
     SERVING(0),
-    /** New messages go to other broker groups where they can; everything else goes on. */
+    /**
+     * The broker group is being drained: new messages go to other broker groups where possible, and everything else
+     * continues.
+     */
     LEAVING(1),
-    /** For good: it has no topics, and takes no clients. */
+    /** The broker group is permanently removed: it has no topics and accepts no clients. */
     GONE(2);
 
     private final byte code;

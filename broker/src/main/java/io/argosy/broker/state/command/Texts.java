@@ -3,7 +3,7 @@ package io.argosy.broker.state.command;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** Texts in commands: length in two bytes, then UTF-8. */
+/** Encodes and decodes strings in commands as a two-byte length followed by UTF-8. */
 final class Texts {
 
     private Texts() {}

@@ -1,6 +1,6 @@
 package io.argosy.broker.state.command;
 
-/** What clients may do with a topic. Codes are stored. */
+/** Whether clients may read from and write to a topic. The codes are persisted. */
 public enum TopicPermission {
     READ_WRITE(0),
     READ(1),

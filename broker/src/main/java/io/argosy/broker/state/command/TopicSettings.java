@@ -8,23 +8,22 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Settings of a topic, in commands and in its row; what is empty is not said. As bytes: count (1), then for each its id
- * (1), length (2) and value.
- *
+ * The settings of a topic, as used in commands and in the topic's stored row. An empty value is unspecified. The
+ * encoding is a count (1 byte), then the id (1), length (2) and value of each setting.
  * <pre>
  * id  value
- *  1  what happens when the log is full (1), {@link WhenFull}
+ *  1  policy when the log is full (1), {@link WhenFull}
  *  2  retention in milliseconds (8)
  *  3  type (1), {@link TopicType}
  *  4  permission (1), {@link TopicPermission}
- *  5  queues (4)
- *  6  queues that message groups are spread over, where that are fewer (4)
- *  7  when 1, 2 or 4 were changed (8), {@link ChangeTime}; from feature level 9 on
- *  8  in rows: it is deleted, and can come back until then (8); from feature level 9 on
- *  9  until when the retention before counts, if it is longer (8), and that one (8), {@link OldRetention}; the same
+ *  5  queue count (4)
+ *  6  number of queues that message groups are hashed over, if lower than the queue count (4)
+ *  7  modification time of 1, 2 or 4 (8), {@link ChangeTime}; from feature level 9 on
+ *  8  in rows only: restore deadline of a soft-deleted topic (8); from feature level 9 on
+ *  9  end of the grace period (8) and the previous, longer retention (8), {@link OldRetention};
+ *     from feature level 9 on
  * </pre>
- *
- * An id that this program does not know stops it. None is stored before all replicas know it.
+ * An unknown id stops the replica, so no id is written before all replicas support it.
  */
 public record TopicSettings(
         Optional<WhenFull> whenFull,
@@ -48,12 +47,12 @@ public record TopicSettings(
     private static final byte OLD_RETENTION = 9;
     private static final int BYTES_MAX = 96;
 
-    /** Of two that were changed at the same time, those that keep more win. */
+    /** Orders settings by modification time. On a tie, the longer retention wins. */
     private static final Comparator<TopicSettings> NEWER = Comparator.comparingLong(TopicSettings::changedMillis)
             .thenComparing(settings -> settings.retention.orElse(Duration.ZERO))
             .thenComparing(settings -> settings.keeping(OldRetention.NONE).encode(), Arrays::compare);
 
-    /** That count at once. */
+    /** Creates settings that apply immediately, without a retention grace period. */
     public TopicSettings(
             Optional<WhenFull> whenFull,
             Optional<Duration> retention,
@@ -65,7 +64,7 @@ public record TopicSettings(
         this(whenFull, retention, type, permission, queueCount, groupQueues, changedMillis, 0, OldRetention.NONE);
     }
 
-    /** Without a time. */
+    /** Creates settings without a modification time. */
     public TopicSettings(
             Optional<WhenFull> whenFull,
             Optional<Duration> retention,
@@ -76,12 +75,12 @@ public record TopicSettings(
         this(whenFull, retention, type, permission, queueCount, groupQueues, 0);
     }
 
-    /** Those of feature level 2. */
+    /** Creates settings with only the values that feature level 2 supports. */
     public TopicSettings(Optional<WhenFull> whenFull, Optional<Duration> retention) {
         this(whenFull, retention, Optional.empty(), Optional.empty(), OptionalInt.empty(), OptionalInt.empty());
     }
 
-    /** Nothing is said that feature level 2 does not know. */
+    /** Returns whether these settings contain only values that feature level 2 supports. */
     public boolean isOfLevel2() {
         return type.isEmpty()
                 && permission.isEmpty()
@@ -92,7 +91,7 @@ public record TopicSettings(
                 && oldRetention.equals(OldRetention.NONE);
     }
 
-    /** These, changed at that time. */
+    /** Returns these settings with another modification time. */
     public TopicSettings changedAt(long millis) {
         return new TopicSettings(
                 whenFull,
@@ -106,18 +105,21 @@ public record TopicSettings(
                 oldRetention);
     }
 
-    /** These, and what counts until a shorter retention does. */
+    /** Returns these settings with a grace period during which the previous retention still applies. */
     public TopicSettings keeping(OldRetention old) {
         return new TopicSettings(
                 whenFull, retention, type, permission, queueCount, groupQueues, changedMillis, deletedUntilMillis, old);
     }
 
-    /** Something is said that all broker groups of the topic share. */
+    /** Returns whether any setting is present that all broker groups of the topic share. */
     public boolean hasShared() {
         return whenFull.isPresent() || retention.isPresent() || permission.isPresent();
     }
 
-    /** Whether these win over the others; both say all that broker groups share, and no more. */
+    /**
+     * Returns whether these settings take precedence over the others. Both must contain exactly the settings that
+     * broker groups share.
+     */
     public boolean isNewerThan(TopicSettings other) {
         return NEWER.compare(this, other) > 0;
     }
@@ -150,9 +152,9 @@ public record TopicSettings(
     }
 
     /**
-     * Reads them at the position, and moves the position past them.
+     * Decodes settings at the buffer's position and advances the position past them.
      *
-     * @throws IllegalArgumentException if one is unknown
+     * @throws IllegalArgumentException if a setting is unknown
      */
     public static TopicSettings decode(ByteBuffer source) {
         Optional<WhenFull> whenFull = Optional.empty();

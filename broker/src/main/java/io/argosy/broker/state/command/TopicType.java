@@ -1,10 +1,10 @@
 package io.argosy.broker.state.command;
 
-/** Which messages a topic takes. Codes are stored. */
+/** The kind of messages that a topic accepts. The codes are persisted. */
 public enum TopicType {
-    /** Those without a message group. */
+    /** Accepts messages without a message group. */
     NORMAL(0),
-    /** Those with one: messages of a group come in order. */
+    /** Accepts messages with a message group, and delivers each message group in order. */
     FIFO(1);
 
     private final byte code;

@@ -3,11 +3,11 @@ package io.argosy.broker.state.command;
 import java.nio.ByteBuffer;
 
 /**
- * Messages in entries up to the index are gone, and so are those older, at this command's time, than their topic keeps
- * them. Costs the same however many queues that touches (D11).
+ * The command that deletes all messages up to a log index, and all messages that exceed their topic's retention at the
+ * command's time. Its cost does not depend on the number of queues affected (D11).
  *
- * @param upToIndex an index below the trim of an earlier command changes nothing. The trim stops before the first
- *     entry in which a message still waits
+ * @param upToIndex the last log index to trim; an index below an earlier trim has no effect. The trim stops before the
+ *     first entry that still holds a pending message
  */
 public record TrimLog(long timestampMillis, long upToIndex) implements Command {
 

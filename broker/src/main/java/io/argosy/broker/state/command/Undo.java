@@ -2,29 +2,32 @@ package io.argosy.broker.state.command;
 
 import java.time.Duration;
 
-/** For how long what destroys messages can be taken back (docs/adr/0024). Entries name the ends of these times. */
+/**
+ * The grace periods in which destructive operations can be undone (docs/adr/0024). Log entries carry the resulting
+ * deadlines.
+ */
 public final class Undo {
 
-    /** A deleted topic or consumer group can come back for so long. */
+    /** How long a deleted topic or consumer group can be restored. */
     public static final Duration DELETION = Duration.ofDays(1);
 
-    /** A shorter retention counts so much later. */
+    /** The delay before a shortened retention takes effect. */
     public static final Duration RETENTION = Duration.ofHours(1);
 
     /**
-     * So many deleted topics can come back, and as many consumer groups; one more ends the oldest. Replicas must agree
-     * on it: another number needs a feature level.
+     * The maximum number of soft-deleted topics, and separately of consumer groups. Exceeding it purges the oldest.
+     * Replicas must agree on the limit, so changing it needs a feature level.
      */
     public static final int DELETED_MAX = 10_000;
 
     private Undo() {}
 
-    /** What becomes of something that was deleted for a day. Codes are stored. */
+    /** The action to take on a soft-deleted topic or consumer group. The codes are persisted. */
     public enum Step {
         GONE(0),
-        /** Unless its name is taken. */
+        /** Restores the topic or consumer group, unless its name is in use. */
         BACK(1),
-        /** What has its name is deleted for a day. */
+        /** Restores the topic or consumer group, and soft-deletes the one that currently has its name. */
         REPLACE(2);
 
         private final byte code;
@@ -48,12 +51,12 @@ public final class Undo {
         }
     }
 
-    /** What such a step did. */
+    /** The result of restoring or purging a soft-deleted topic or consumer group. */
     public enum Result {
-        /** Now, or before: it has the name. */
+        /** The action succeeded, or the topic or consumer group had already been restored under this name. */
         DONE,
         NAME_TAKEN,
-        /** No such deletion can be taken back. */
+        /** No matching soft-deleted topic or consumer group exists. */
         MISSING
     }
 }

@@ -1,19 +1,22 @@
 package io.argosy.broker.state.command;
 
-/** What a message waits for before it comes into its queue. One that comes at once has none. */
+/**
+ * The condition on which a pending message is enqueued: a delivery time or a transaction commit. Messages that are
+ * enqueued immediately have no condition.
+ */
 public sealed interface Until {
 
-    /** As it is stored, and as it stands in the names of what waits. */
+    /** Returns the encoded condition, as it is persisted and as it appears in identifiers of pending messages. */
     long code();
 
     static Until ofCode(long code) {
         return code == Commit.CODE ? new Commit() : new Time(code);
     }
 
-    /** The commit of its transaction: until then it is a half message. */
+    /** The condition of a half message: the commit of its transaction. */
     record Commit() implements Until {
 
-        /** In place of a time. */
+        /** The reserved value that is stored instead of a delivery time. */
         private static final long CODE = 0;
 
         @Override
@@ -22,7 +25,7 @@ public sealed interface Until {
         }
     }
 
-    /** @param millis since 1970 */
+    /** The condition of a delayed message: its delivery time, in epoch milliseconds. */
     record Time(long millis) implements Until {
 
         public Time {

@@ -1,10 +1,12 @@
 package io.argosy.broker.state.command;
 
-/** What happens to a topic when the log is full and a consumer group has not read all of it. Codes are stored. */
+/**
+ * A topic's policy for when the log is full and a consumer group still has unread messages. The codes are persisted.
+ */
 public enum WhenFull {
-    /** The oldest messages go, read or not. */
+    /** Deletes the oldest messages, even if they are unread. */
     DELETE_OLDEST(0),
-    /** New messages are refused, and no unread one is deleted. */
+    /** Rejects new messages, and never deletes unread ones. */
     REFUSE(1);
 
     private final byte code;

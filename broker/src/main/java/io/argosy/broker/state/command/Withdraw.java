@@ -3,10 +3,11 @@ package io.argosy.broker.state.command;
 import java.nio.ByteBuffer;
 
 /**
- * A waiting message must not be delivered; or, long after that, this need not be remembered any more.
+ * The command that cancels a delayed message or rolls back a half message. If the message's outcome record has expired,
+ * the command removes that record instead.
  *
- * @param ticket under which it waits
- * @param topicId that it waits for
+ * @param ticket the ticket that identifies the pending message
+ * @param topicId the message's target topic
  */
 public record Withdraw(long timestampMillis, long ticket, int topicId) implements Command {
 

@@ -1,13 +1,13 @@
 /**
- * The replicated commands and their bytes. Whatever changes state is one of these, stamped by the leader. All numbers
- * are big endian; texts are a length of two bytes, then UTF-8.
+ * The state machine commands and their binary layouts. Every state change is a command with a leader timestamp. Numbers
+ * are big endian; strings are a two-byte length followed by UTF-8.
  *
  * <p>Every payload begins with
  *
  * <pre>
  * field            offset  sizeBytes  meaning
  * kind                  0          1  {@link io.argosy.broker.state.command.Command.Kind#code()}
- * version               1          1  layout version of the kind; 1 unless it says otherwise
+ * version               1          1  layout version of the kind; 1 unless stated otherwise
  * timestamp             2          8  the proposer's clock, milliseconds since 1970
  * </pre>
  *
@@ -17,7 +17,7 @@
  * topicId              10          4
  * queueId              14          4
  * clientHashHigh       18          8  128-bit hash of the producer's client id;
- * clientHashLow        26          8  both 0: duplicates are not looked for
+ * clientHashLow        26          8  both 0: no deduplication
  * count                34          2  messages, 1 to 65535, unsigned
  * table                36  8 * count  per message: length (4), hash of the tag or 0 (4)
  * messages                            as the clients sent them, back to back
@@ -35,7 +35,7 @@
  * DELETE_TOPIC ({@link io.argosy.broker.state.command.DeleteTopic}):
  *
  * <pre>
- * until                10          8  version 2 only (feature level 9): it can come back until then
+ * until                10          8  version 2 only (feature level 9): the restore deadline
  * name                         2 + n
  * </pre>
  *
@@ -43,17 +43,17 @@
  *
  * <pre>
  * id                   10          4
- * step                 14          1  0: gone for good; 1: back; 2: back, in place of the one with that name
- * until                15          8  step 0: the end of its day; step 2: of the day of the other one
- * changed              23          8  of a topic, step 2: the time of its settings
- * handlesFrom          23          8  of a consumer group
- * name                         2 + n  that it gets
+ * step                 14          1  0: purge; 1: restore; 2: restore, replacing the one with that name
+ * until                15          8  restore deadline; step 0: of this deletion; step 2: of the replaced one
+ * changed              23          8  topics, step 2: modification time of the settings
+ * handlesFrom          23          8  consumer groups: lowest valid receipt handle nonce
+ * name                         2 + n  the name after restoring
  * </pre>
  *
  * TRIM_LOG ({@link io.argosy.broker.state.command.TrimLog}):
  *
  * <pre>
- * upToIndex            10          8  messages in entries up to here are gone; it stops before any that wait in the log
+ * upToIndex            10          8  last log index to trim; the trim stops before any pending message
  * </pre>
  *
  * RAISE_LEVEL ({@link io.argosy.broker.state.command.RaiseLevel}):
@@ -67,15 +67,15 @@
  * <pre>
  * name                 10      2 + n
  * settings                            {@link io.argosy.broker.state.command.TopicSettings}
- * readers                      4 + n  number, then each: name (2 + n), pulls (1), filters as in KEEP_FILTERS
+ * subscribers                  4 + n  count, then each: name (2 + n), pulls (1), filters as in KEEP_FILTERS
  * </pre>
  *
- * CONFIGURE ({@link io.argosy.broker.state.command.ConfigureTopic}); version 2 is a copy from another broker group:
+ * CONFIGURE ({@link io.argosy.broker.state.command.ConfigureTopic}); version 2 is from another broker group:
  *
  * <pre>
  * subject              10          1  1: a topic
  * name                 11      2 + n
- * settings                            {@link io.argosy.broker.state.command.TopicSettings}; what is left out stays
+ * settings                            {@link io.argosy.broker.state.command.TopicSettings}; absent: unchanged
  * </pre>
  *
  * CONFIGURE ({@link io.argosy.broker.state.command.ConfigureBrokerGroup}), from feature level 9 on:
@@ -83,27 +83,27 @@
  * <pre>
  * subject              10          1  2: the broker group
  * stage                11          1  0: serving, 1: leaving, 2: gone
- * empty at index       12          8  for gone, else 0
+ * empty at index       12          8  for stage 2; otherwise 0
  * </pre>
  *
  * RELEASE ({@link io.argosy.broker.state.command.Release}):
  *
  * <pre>
  * parts                10          2  1
- * kind                 12          1  1: deliver; 4: bury; 5: together; 6: redrive to group (feature level 12)
+ * kind                 12          1  1: deliver; 4: dead letter; 5: atomic send; 6: redrive to group (level 12)
  * subject              13      4 + n  length, then
  *                                     deliver: the ticket (8) of each message
- *                                     bury: consumer group (2 + n), topicId (4), queueId (4), offset (8), nonce (8)
- *                                     together: places (2), for each topicId (4), queueId (4), messages (2);
- *                                     then what is acknowledged, each as for bury
- *                                     redrive to group: target consumer group (2 + n), then as for bury
- * messages                     4 + n  length, then a PUBLISH command; its topic and queue count only where there is one
+ *                                     dead letter: group (2 + n), topicId (4), queueId (4), offset (8), nonce (8)
+ *                                     atomic send: targets (2), for each topicId (4), queueId (4), messages (2);
+ *                                     then the acknowledged messages, each as for dead letter
+ *                                     redrive to group: target consumer group (2 + n), then as for dead letter
+ * messages                     4 + n  length, then a PUBLISH command; atomic sends ignore its topic and queue
  * </pre>
  *
  * REPLACE_SETTINGS ({@link io.argosy.broker.state.command.ReplaceSettings}):
  *
  * <pre>
- * changed              10          8  the version that was changed; -1 for a copy
+ * changed              10          8  the version that the change is based on; -1 for a copy
  * cluster              18         16
  * era                  34          4
  * home                 38      2 + n
@@ -114,33 +114,33 @@
  * NOTE_CHANGE ({@link io.argosy.broker.state.command.NoteChange}):
  *
  * <pre>
- * about                10          8  the number of the change that has ended; 0: a new one
- * content              18      4 + n  argosy.v1.ChangeNote of a new one, else argosy.v1.ChangeOutcome
+ * about                10          8  the number of the audit event that has ended; 0: a new event
+ * content              18      4 + n  argosy.v1.ChangeNote for a new event, otherwise argosy.v1.ChangeOutcome
  * </pre>
  *
- * Of layout 2 is a new one that has a room (feature level 8):
+ * NOTE_CHANGE of version 2, a new audit event in a bucket (feature level 8):
  *
  * <pre>
  * about                10          8  0
- * room                 18      2 + n  its name
- * kept                             4  how many changes it holds
+ * bucket               18      2 + n  the name of the bucket
+ * capacity                         4  the number of events that the bucket retains
  * content                      4 + n  argosy.v1.ChangeNote
  * </pre>
  *
- * CONFIGURE_GROUP ({@link io.argosy.broker.state.command.ConfigureGroup}); version 2 is a copy from another broker group:
+ * CONFIGURE_GROUP ({@link io.argosy.broker.state.command.ConfigureGroup}); version 2 is from another broker group:
  *
  * <pre>
  * name                 10      2 + n
- * settings                     1 + n  number, then {@link io.argosy.broker.state.command.GroupSettings}; what is left out stays
+ * settings                     1 + n  count, then the changed {@link io.argosy.broker.state.command.GroupSettings}
  * </pre>
  *
  * HOLD ({@link io.argosy.broker.state.command.Hold}):
  *
  * <pre>
  * count                10          2
- * untils               12  8 * count  the time at which the message comes, in milliseconds since 1970; 0: when its
+ * conditions           12  8 * count  the delivery time of each message in epoch milliseconds; 0: when its
  *                                     transaction is committed
- * user                         2 + n  version 2 only (feature level 8): who sent them
+ * user                         2 + n  version 2 only (feature level 8): the sender
  * messages                            a PUBLISH command
  * </pre>
  *
@@ -163,15 +163,15 @@
  * HOLD_COMPACT ({@link io.argosy.broker.state.command.HoldCompact}), from feature level 9 on:
  *
  * <pre>
- * user                 10      2 + n  who sent them
- * topic                        2 + n  as the producer calls it
- * messages                            a compact batch with times
+ * user                 10      2 + n  the sender
+ * topic                        2 + n  the name that the producer used
+ * messages                            a compact batch with delivery times
  * </pre>
  *
  * RELEASE_COMPACT ({@link io.argosy.broker.state.command.ReleaseCompact}), from feature level 9 on:
  *
  * <pre>
- * ticket               10          8  of the first message
+ * ticket               10          8  the ticket of the first message
  * messages             18             the compact batch of a HOLD_COMPACT
  * </pre>
  *
@@ -188,7 +188,7 @@
  * group                10      2 + n
  * topicId                          4
  * count                            2
- * filters                            each: last used (8; 0: dropped), 1 if it is a condition (1), expression (2 + n)
+ * filters                            each: last used (8; 0: remove), 1 if SQL92 (1), expression (2 + n)
  * </pre>
  *
  * RECORD_CONSUMERS ({@link io.argosy.broker.state.command.RecordConsumers}), from feature level 14 on:

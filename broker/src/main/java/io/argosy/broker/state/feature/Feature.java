@@ -2,73 +2,84 @@ package io.argosy.broker.state.feature;
 
 import io.argosy.broker.state.store.Layout;
 
-/** What a group can do once all of its replicas know the level that brought it. */
+/** The features that a broker group can use once all of its replicas support the feature level that introduced them. */
 public enum Feature {
 
-    /** Settings of topics beyond queues and retention, changes of them, and consumer groups that can be removed. */
+    /** Topic settings beyond queue count and retention, changes of topic settings, and deletion of consumer groups. */
     SETTINGS(2, "settings"),
 
-    /** Settings of consumer groups, an end of attempts, dead letters, and groups that go back or ahead. */
+    /** Consumer group settings, delivery attempt limits, dead-letter queues and offset resets. */
     ATTEMPTS(3, "attempts"),
 
-    /** Types and permissions of topics, queues that are added, and messages in order. */
+    /** Topic types and permissions, adding queues to a topic, and ordered (FIFO) messages. */
     ORDER(4, "order"),
 
-    /** Messages that are delivered at a later time. */
+    /** Delayed messages. */
     DELAY(4, "delay"),
 
-    /** Messages that wait for the end of a transaction. */
+    /** Transactional messages. */
     TRANSACTIONS(4, "transactions"),
 
-    /** Messages for several topics in one step, together with acknowledgements. */
+    /** Atomic sends: messages for several topics and acknowledgements in one step. */
     TOGETHER(5, "messages sent together"),
 
-    /** What consumers want waits for them while they are away. */
+    /** Consumer filters that still apply while their consumers are offline. */
     KEPT_FILTERS(6, "filters of absent consumers"),
 
-    /** Users and their rights, shared by the whole cluster. */
+    /** Cluster-wide users and permissions. */
     SHARED_SETTINGS(7, "users and rights"),
 
-    /** What operators change is noted. */
+    /** The audit log of operator changes. */
     AUDIT(7, "audit of changes"),
 
-    /** Each kind of what operators do is noted in a room of its own, and that of each user apart. */
+    /**
+     * Separate audit log buckets for each kind of action and each user, so that one cannot evict the events of another.
+     */
     AUDIT_ROOMS(8, "audit with room for each user"),
 
-    /** A consumer group can forget one of its topics. */
+    /** Removing a consumer group's progress for a single topic. */
     FORGET_TOPIC(8, "groups that forget a topic"),
 
-    /** The log names the users of clients that have messages. */
+    /** The log records which user a client that holds messages belongs to. */
     USERS_OF_CLIENTS(8, "clients that belong to users"),
 
-    /** The log says why a consumer refused a message. */
+    /** The log records the reason that a consumer gave for a negative acknowledgement. */
     FAILURES(8, "why consumers refuse messages"),
 
     /**
-     * Settings of topics and consumer groups have a time and are copied, and a topic is spread together with its
-     * readers.
+     * Topic and consumer group settings have modification times and are synchronized between broker groups. A topic is
+     * extended to another broker group together with its consumer groups.
      */
     SPREAD(9, "settings over broker groups"),
 
-    /** Half and delayed messages wait in the log, and the state has one row for an entry of them. */
+    /** The bytes of half and delayed messages stay in the log, and the state store has one row per log entry. */
     WAITING_IN_LOG(9, "messages that wait in the log"),
 
-    /** A consumer group in which everything fails waits, unless its settings say otherwise. */
+    /** A consumer group backs off when all of its messages fail, unless its settings disable that. */
     GROUPS_WAIT(9, "groups that wait if everything fails"),
 
     /** A broker group can be drained and removed. */
     LEAVING(9, "broker groups that leave"),
 
-    /** A consumer group is in the log before its members get queues, so that a new one waits for no earlier member. */
+    /**
+     * A consumer group is recorded in the log before queues are assigned to its members, so that a new group need not
+     * wait for members of a previous leader.
+     */
     KNOWN_SHARERS(9, "new groups share at once"),
 
-    /** Deleted topics and consumer groups can come back for a day, and a shorter retention counts an hour later. */
+    /**
+     * Deleted topics and consumer groups can be restored for a day, and a shortened retention takes effect after an
+     * hour.
+     */
     UNDO(9, "deletions that can be undone"),
 
-    /** Our own client sends messages that wait, or are in order, in compact batches. */
+    /** The Argosy Java client sends delayed, transactional and ordered messages in compact batches. */
     BATCH_VERSION_2(9, "batches that wait or keep an order"),
 
-    /** A batch with new message ids is no repetition, so a topic that comes back can keep its producers. */
+    /**
+     * A batch with newer message ids is never treated as a duplicate, so a restored topic can keep its producers'
+     * deduplication state.
+     */
     REPETITIONS_BY_ID(10, "repetitions known by their ids"),
 
     /** Leases of push consumers are renewable or end at the acknowledgement timeout of their consumer group. */
@@ -92,10 +103,10 @@ public enum Feature {
     /** The log records broadcast groups, groups with connected pull consumers, and the topics that clients read. */
     CONSUMER_RECORDS(14, "facts about pull and remoting consumers that survive a failover");
 
-    /** Of the first format, which brought no feature. */
+    /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;
 
-    /** The highest one that this program knows. */
+    /** The highest feature level that this broker version supports. */
     public static final int LEVEL_KNOWN = Layout.KNOWN;
 
     private final int level;
@@ -106,12 +117,12 @@ public enum Feature {
         this.label = label;
     }
 
-    /** The lowest level that brings it. */
+    /** Returns the feature level that introduced this feature. */
     public int level() {
         return level;
     }
 
-    /** For people. */
+    /** Returns a human-readable description of this feature. */
     public String label() {
         return label;
     }

@@ -11,13 +11,16 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.Set;
 
-/** The level in force, as applied on this replica. Changed on the applier thread, read by all. */
+/**
+ * The current feature level of the broker group, as applied on this replica. The applier thread writes; any thread may
+ * read.
+ */
 public final class FeatureLevel implements CommandApplier {
 
     private volatile int inForce;
     private int stored;
 
-    /** Loads what the store holds. */
+    /** Loads the persisted state from the store. */
     public FeatureLevel(StateStore store) {
         reload(store);
     }
@@ -34,12 +37,15 @@ public final class FeatureLevel implements CommandApplier {
         return inForce;
     }
 
-    /** Whether entries of this feature may be proposed. Once true, it stays so. */
+    /** Returns whether entries that use the feature may be proposed. Once true, the result never becomes false. */
     public boolean isOn(Feature feature) {
         return inForce >= feature.level();
     }
 
-    /** Why the feature cannot be used yet and what to do about it; empty if it is on. */
+    /**
+     * Returns an error message that explains why the feature is unavailable and how to enable it; empty if it is
+     * enabled.
+     */
     public Optional<String> lacks(Feature feature) {
         return isOn(feature)
                 ? Optional.empty()
@@ -55,7 +61,10 @@ public final class FeatureLevel implements CommandApplier {
         return Set.of(Command.Kind.RAISE_LEVEL);
     }
 
-    /** In force for the entries that follow, as far as appliers ask: what they do never depends on the run. */
+    /**
+     * Raises the level immediately for the following entries, so that appliers behave the same however the log is split
+     * into apply batches.
+     */
     @Override
     public Object sequence(Entry entry, ByteBuffer payload, long entryTimeMillis) {
         int level = RaiseLevel.decode(payload).level();

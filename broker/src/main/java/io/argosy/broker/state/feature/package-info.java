@@ -1,12 +1,13 @@
 /**
- * What the group may store beyond the first format. Replicas of several versions run side by side while a group is
- * upgraded, and an old one stops at bytes that it does not know: so nothing new enters log or state before all members
- * know it, which the level in force says.
+ * Feature levels, which gate new log and state formats. During a rolling upgrade, replicas of different versions run
+ * side by side, and an old replica stops at bytes that it does not understand. A new format is therefore written only
+ * once the feature level shows that all members support it.
  *
- * <p>Level and layout of the state are one number. It stands in {@code META} under {@code layout} (4 bytes, big endian;
- * not there means 1), where every version looks before it opens a state. It only rises, by RAISE_LEVEL entries.
+ * <p>The feature level is also the layout version of the state. It is stored in {@code META} under {@code layout} (4
+ * bytes, big endian; absent means 1), which every version checks before it uses a state. Only RAISE_LEVEL entries
+ * change it, and only upwards.
  *
- * <p>What a released level means never changes: whatever is new afterwards gets a level of its own.
+ * <p>The meaning of a released level never changes. Every later addition gets a new level.
  */
 @NullMarked
 package io.argosy.broker.state.feature;

@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Which messages of a topic a consumer wants. Equal filters want the same, and are written alike by
- * {@link #toString()}. Immutable.
+ * A consumer's message filter: a tag expression or a SQL92 expression. Equal filters match the same messages and have
+ * the same {@link #toString()}. Immutable.
  */
 public final class Filter {
 
@@ -20,7 +20,7 @@ public final class Filter {
 
     private static final int TAGS_MAX = 256;
 
-    /** So that the longest tag that a message can have can be asked for. */
+    /** The maximum length of a tag expression, large enough for the longest tag that a message can have. */
     private static final int TAG_CHARACTERS_MAX = AttributeRules.BYTES_MAX;
 
     private static final String SEPARATOR = " || ";
@@ -32,7 +32,7 @@ public final class Filter {
     private final int[] tagHashes;
     private final Optional<SqlNode> condition;
 
-    /** A message also matches if it matches one of these. Empty unless there is a condition. */
+    /** Other filters whose matches this filter also accepts. Empty unless this is a SQL92 filter. */
     private final List<Filter> alternatives;
 
     private Filter(String text, Set<String> tags, Optional<SqlNode> condition) {
@@ -48,10 +48,10 @@ public final class Filter {
     }
 
     /**
-     * Of an expression like {@code created || paid}. {@code *} or nothing wants everything; beside others, or before
-     * {@code ||}, {@code *} is a tag.
+     * Parses a tag expression such as {@code created || paid}. An empty expression or {@code *} alone matches all
+     * messages. Next to other tags, or before {@code ||}, {@code *} is a literal tag.
      *
-     * @throws IllegalFilterException if it is none
+     * @throws IllegalFilterException if the expression is invalid
      */
     public static Filter ofTags(String expression) {
         String stripped = expression.strip();
@@ -74,7 +74,7 @@ public final class Filter {
             throw new IllegalFilterException(tags.size() + " tags, at most " + TAGS_MAX + " are allowed");
         }
         if (stripped.equals(String.join("", tags)) && !stripped.equals(expression)) {
-            // A single tag may be meant with the blanks around it: messages can have such tags.
+            // A single tag also matches with its surrounding whitespace, because messages can have such tags.
             tags.add(expression);
             return new Filter(expression, Set.copyOf(tags), Optional.empty());
         }
@@ -83,9 +83,9 @@ public final class Filter {
     }
 
     /**
-     * Of a condition like {@code region = 'eu' AND amount > 100}.
+     * Parses a SQL92 expression such as {@code region = 'eu' AND amount > 100}.
      *
-     * @throws IllegalFilterException if it is none
+     * @throws IllegalFilterException if the expression is invalid
      */
     public static Filter ofSql(String condition) {
         String stripped = condition.strip();
@@ -114,17 +114,20 @@ public final class Filter {
         return condition.isPresent();
     }
 
-    /** What {@link #ofTags} or {@link #ofSql} make the same filter of. */
+    /** Returns the expression that {@link #ofTags} or {@link #ofSql} parses into an equal filter. */
     public String expression() {
         return condition.isPresent() ? text.substring(SQL.length()) : text;
     }
 
-    /** Whether tag hashes are enough to pass over most messages that it does not want. */
+    /** Returns whether this is a tag filter, for which tag hashes suffice to skip most non-matching messages. */
     public boolean isOfTags() {
         return !tags.isEmpty();
     }
 
-    /** Whether a message whose tag has this hash may be wanted; only the message itself tells for certain. */
+    /**
+     * Returns whether a message with this tag hash may match. Hashes can collide, so only {@link #matches} is
+     * definitive.
+     */
     public boolean mayMatch(int tagHash) {
         if (tags.isEmpty()) {
             return true;
@@ -165,7 +168,7 @@ public final class Filter {
         return text.hashCode();
     }
 
-    /** As its consumer wrote it, but for blanks and the order of tags. */
+    /** Returns the expression as the consumer wrote it, with whitespace and tag order normalized. */
     @Override
     public String toString() {
         return text;

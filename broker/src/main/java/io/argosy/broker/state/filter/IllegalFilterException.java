@@ -1,6 +1,6 @@
 package io.argosy.broker.state.filter;
 
-/** An expression that is no filter; the message says what is wrong, and where. */
+/** Thrown for an invalid filter expression. The message describes the error and its position. */
 public final class IllegalFilterException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

@@ -7,22 +7,22 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** The properties of one message by name, as conditions see them. */
+/** Looks up the properties of one message by name, for evaluating SQL92 filters. */
 @FunctionalInterface
 public interface Properties {
 
-    /** Under this name conditions find the tag. */
+    /** The property name of the message's tag. */
     String TAGS = "TAGS";
 
-    /** Under this name conditions find the keys, with blanks between them. */
+    /** The property name of the message's keys, which are separated by spaces. */
     String KEYS = "KEYS";
 
-    /** The name under which conditions find the message ID. */
+    /** The property name of the message ID. */
     String MESSAGE_ID = "UNIQ_KEY";
 
     Optional<String> get(String name);
 
-    /** Those of a scanned message; reads them once. */
+    /** Reads all properties of a scanned message once, and returns a lookup over them. */
     static Properties of(MessageScan message) {
         Map<String, String> properties = new HashMap<>();
         message.userProperties((bytes, keyPosition, keyLength, valuePosition, valueLength) -> {

@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** Cuts a condition into tokens. Positions count from 1, for messages to people. */
+/** Splits a SQL92 filter expression into tokens. Positions start at 1, because they appear in error messages. */
 final class SqlLexer {
 
     enum Kind {
         WORD,
-        /** A reserved word; its text is in capitals. */
+        /** A reserved word, whose token text is upper case. */
         KEYWORD,
         TEXT,
         WHOLE,
@@ -36,7 +36,7 @@ final class SqlLexer {
         this.text = text;
     }
 
-    /** All tokens, the last one of kind END. */
+    /** Returns all tokens of the expression. The last token has the kind END. */
     static List<Token> tokens(String condition) {
         SqlLexer lexer = new SqlLexer(condition);
         while (lexer.skipBlanks()) {
@@ -46,7 +46,7 @@ final class SqlLexer {
         return lexer.tokens;
     }
 
-    /** @return whether anything follows */
+    /** Skips whitespace and comments, and returns whether any input remains. */
     private boolean skipBlanks() {
         while (at < text.length()) {
             if (" \t\n\r\f".indexOf(text.charAt(at)) >= 0) {

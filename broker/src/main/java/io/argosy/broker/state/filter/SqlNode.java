@@ -5,24 +5,24 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A part of a condition. Values are {@link Boolean}, {@link BigDecimal}, {@link String} or {@link Unknown}; properties
- * are texts. A text is read as a number where the other side is one. Numbers are compared by value, and nothing is
- * known of a comparison with a text that is none. The official server compares by type instead, and gives up the whole
- * condition where that fails.
+ * A node in the syntax tree of a SQL92 filter. It evaluates to a {@link Boolean}, {@link BigDecimal}, {@link String} or
+ * {@link Unknown}. Properties are strings, which are parsed as numbers when compared with a number. Numbers compare by
+ * value, and comparing a number with a non-numeric string yields unknown. Apache RocketMQ's broker compares by type
+ * instead, and abandons the whole expression on a mismatch.
  */
 sealed interface SqlNode {
 
-    /** Nothing is known of a value that is not there, nor of what is derived from it. */
+    /** SQL's UNKNOWN: the value of a missing property, and of expressions that depend on it. */
     enum Unknown {
         UNKNOWN
     }
 
-    /** Longer texts are no numbers: reading one takes time that grows with the square of its length. */
+    /** The maximum length of a string that is parsed as a number, because parsing takes quadratic time. */
     int NUMBER_CHARACTERS_MAX = 400;
 
     Object evaluate(Properties message);
 
-    /** Whether it is a truth value by its form, whatever the message holds. */
+    /** Returns whether this node is syntactically a boolean expression. */
     default boolean isTruth() {
         return true;
     }
@@ -52,7 +52,9 @@ sealed interface SqlNode {
         }
     }
 
-    /** A property in place of a truth value: it is a text, so it is false, or unknown. */
+    /**
+     * A property used as a boolean. Properties are strings, so it evaluates to false, or to unknown if it is missing.
+     */
     record Cast(Property property) implements SqlNode {
         @Override
         public Object evaluate(Properties message) {
@@ -98,7 +100,11 @@ sealed interface SqlNode {
         }
     }
 
-    /** @param decisive one side with this value decides, known or not what the other one is */
+    /**
+     * Evaluates AND or OR in three-valued logic.
+     *
+     * @param decisive the operand value that determines the result even if the other operand is unknown
+     */
     private static Object combine(SqlNode left, SqlNode right, boolean decisive, Properties message) {
         Object first = left.evaluate(message);
         if (first.equals(decisive)) {
@@ -118,14 +124,14 @@ sealed interface SqlNode {
         }
     }
 
-    /** Means the same with its sides exchanged, which it does not on the official server. */
+    /** The equality operator. It is symmetric, unlike in Apache RocketMQ's broker. */
     record Equal(SqlNode left, SqlNode right) implements SqlNode {
         @Override
         public Object evaluate(Properties message) {
             Object first = left.evaluate(message);
             Object second = right.evaluate(message);
             if (first == Unknown.UNKNOWN || second == Unknown.UNKNOWN) {
-                // Two that are both missing are equal, as on the official server.
+                // Two missing values are equal, as in Apache RocketMQ's broker.
                 return first == second ? (Object) true : Unknown.UNKNOWN;
             }
             Optional<Integer> comparison = compare(first, second);
@@ -160,7 +166,7 @@ sealed interface SqlNode {
             if (second == Unknown.UNKNOWN) {
                 return second;
             }
-            // Texts have no order of their own.
+            // Strings are not ordered lexically, so two strings are compared as numbers.
             Optional<Integer> comparison = first instanceof String && second instanceof String
                     ? compareNumbers(first, second)
                     : compare(first, second);
@@ -190,7 +196,10 @@ sealed interface SqlNode {
         }
     }
 
-    /** Never unknown: without a text, or for an empty part, both it and its negation are false. */
+    /**
+     * A CONTAINS, STARTSWITH or ENDSWITH test. It is never unknown: if the operand is not a string or the pattern is
+     * empty, both the test and its negation are false.
+     */
     record PartOf(SqlNode left, Part part, String text, boolean negated) implements SqlNode {
         @Override
         public Object evaluate(Properties message) {
@@ -204,19 +213,19 @@ sealed interface SqlNode {
         return value == Unknown.UNKNOWN ? value : (Object) otherwise;
     }
 
-    /** Empty if they cannot be compared. */
+    /** Compares two values; returns empty if they are not comparable. */
     private static Optional<Integer> compare(Object left, Object right) {
         if (left instanceof String text && right instanceof String other) {
             return Optional.of(text.compareTo(other));
         }
         if (left instanceof Boolean || right instanceof Boolean) {
-            // They have no order: only whether they are equal is asked.
+            // Booleans have no order, and are compared only for equality.
             return Optional.of(asTruth(left).equals(asTruth(right)) ? 0 : 1);
         }
         return compareNumbers(left, right);
     }
 
-    /** A number stays one, and is neither true nor false. */
+    /** Converts a string to a boolean. A number is returned unchanged, so it equals neither true nor false. */
     private static Object asTruth(Object value) {
         return value instanceof String text ? Boolean.valueOf(text) : value;
     }

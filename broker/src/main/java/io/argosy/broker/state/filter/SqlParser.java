@@ -10,8 +10,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Reads a condition. From the loosest to the tightest:
- *
+ * Parses a SQL92 filter expression. Operators, from lowest to highest precedence:
  * <pre>
  * OR
  * AND
@@ -19,8 +18,7 @@ import java.util.Set;
  * &gt;  &gt;=  &lt;  &lt;=  [NOT] BETWEEN  [NOT] IN  [NOT] CONTAINS | STARTSWITH | ENDSWITH
  * +  -  NOT
  * </pre>
- *
- * So {@code NOT a = 'x'} is {@code (NOT a) = 'x'}, as on the official server.
+ * Thus {@code NOT a = 'x'} means {@code (NOT a) = 'x'}, as in Apache RocketMQ's broker.
  */
 final class SqlParser {
 

@@ -1,7 +1,7 @@
 /**
- * Filters of consumers: which messages one wants, by tag or by a condition in the SQL92 dialect of RocketMQ 5. Pure
- * functions on messages: the same expression and message give the same answer on every replica. Nothing of a filter is
- * stored.
+ * Consumer filters, which select messages by tag or by an expression in RocketMQ 5's SQL92 dialect.
+ * {@link io.argosy.broker.state.filter.Filter} is the entry point. Filters are pure functions, so an expression and a
+ * message give the same result on every replica and thread. This package stores nothing.
  */
 @NullMarked
 package io.argosy.broker.state.filter;

@@ -5,10 +5,10 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * A set of acknowledged offsets: everything below {@link #base()}, and an {@link OffsetSet} above it. Acknowledging in
- * order keeps nothing at all.
+ * The acknowledged offsets of a queue: all offsets below {@link #base()}, plus an {@link OffsetSet} above it. In-order
+ * acknowledgements need no memory.
  *
- * <p>Invariant: {@code base} itself is not acknowledged, and the set above has nothing below it.
+ * <p>Invariant: {@code base} itself is not acknowledged, and the offset set contains nothing below it.
  */
 public final class AckedOffsets {
 
@@ -27,12 +27,12 @@ public final class AckedOffsets {
         base = source.base;
     }
 
-    /** The lowest offset that is not acknowledged. */
+    /** Returns the lowest unacknowledged offset. */
     long base() {
         return base;
     }
 
-    /** Of heap for what is above the base. */
+    /** Returns the estimated heap size of the offsets above the base. */
     long bytes() {
         return above.bytes();
     }
@@ -41,7 +41,7 @@ public final class AckedOffsets {
         return offset < base || above.contains(offset);
     }
 
-    /** Adds offsets first to end - 1 and moves the base over whatever is complete now. */
+    /** Acknowledges the offsets in [first, end), and advances the base over the contiguous acknowledged prefix. */
     void add(long first, long end) {
         if (first > base) {
             above.add(first, end);
@@ -50,7 +50,7 @@ public final class AckedOffsets {
         }
     }
 
-    /** Declares everything below the offset acknowledged. */
+    /** Marks all offsets below the given one as acknowledged. */
     void advance(long offset) {
         if (offset > base) {
             base = above.nextMissing(offset);
@@ -58,38 +58,38 @@ public final class AckedOffsets {
         }
     }
 
-    /** The lowest offset, at or above the given one, that is not in the set. */
+    /** Returns the lowest unacknowledged offset at or above the given one. */
     long nextMissing(long from) {
         return above.nextMissing(Math.max(from, base));
     }
 
-    /** The lowest acknowledged offset above the base, from the given one on. */
+    /** Returns the lowest acknowledged offset that is above the base and at least {@code from}. */
     OptionalLong next(long from) {
         return above.next(from);
     }
 
-    /** How many offsets above the base are in the set. */
+    /** Returns the number of acknowledged offsets above the base. */
     long countAboveBase() {
         return above.size();
     }
 
-    /** How many of the offsets first to end - 1 are in the set, which must not lie below the base. */
+    /** Returns the number of acknowledged offsets in [first, end). The range must not start below the base. */
     long count(long first, long end) {
-        // What is above is asked for often, and may be long; what lies between the base and there is not.
+        // Unbounded counts are frequent and may span many chunks, so subtract the short prefix from the total instead.
         return end == Long.MAX_VALUE ? above.size() - above.count(0, first) : above.count(first, end);
     }
 
-    /** The words of a chunk, for offsets above the base; empty if none is set in it. */
+    /** Returns the bitmap words of a chunk above the base; empty if no bit is set. */
     Optional<long[]> chunk(long number) {
         return above.chunk(number);
     }
 
-    /** Numbers of the chunks that are kept. */
+    /** Returns the numbers of the allocated chunks. */
     Set<Long> chunkNumbers() {
         return above.chunkNumbers();
     }
 
-    /** Puts back a chunk that {@link #chunk} gave. */
+    /** Restores a chunk that {@link #chunk} returned. */
     void restoreChunk(long number, long[] words) {
         above.restoreChunk(number, words);
     }

@@ -40,20 +40,24 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The groups and their progress as applied on this replica: in memory, and through the applier's batch in the store.
+ * The consumer groups and their progress, as applied on this replica. The state is held in memory and persisted with
+ * each apply batch.
  *
- * <p>Changed by the applier thread alone. Readers (a leader that begins its term, operators) copy under the same lock;
- * a queue of tasks to the applier would make them wait for its disk writes.
+ * <p>Only the applier thread writes. Readers, such as a new leader or admin requests, copy data under the same lock.
+ * Queuing their reads to the applier would make them wait for its disk writes.
  */
 public final class AppliedProgress implements GroupViews, CommandApplier {
 
     private static final int DELETIONS_MAX = 1000;
 
-    /** For push consumers to finish what they have of a topic that comes back. Replicas must agree on it. */
+    /**
+     * The time that push consumers get to finish their in-flight messages of a restored topic. Replicas must agree on
+     * it.
+     */
     private static final long AFTER_RETURN_MILLIS = 30_000;
 
     private final Map<String, Group> groups = new TreeMap<>();
-    /** Deleted ones that can come back, by id. Nothing but the end of a topic changes them. */
+    /** The soft-deleted consumer groups, by id. Their progress changes only when a topic is purged. */
     private final Map<Integer, Group> hidden = new TreeMap<>();
 
     private final IntPredicate topicExists;
@@ -63,20 +67,20 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
     private int lastGroupId;
     /** The id of the first group that was created with acknowledgement timeouts on; 0 if there is none. Ids ascend. */
     private int firstAtLevel11;
-    /** For groups that are created from now on. */
+    /** The lowest valid receipt handle nonce for consumer groups created from now on. */
     private long handlesFrom;
 
-    // Since this replica started, and so of no account for what an entry does.
+    // Counts from the start of this process, so applying an entry must not depend on it.
     private long settingsChanges;
-    /** The last groups that were deleted, each with the time of its settings. */
+    /** The most recently deleted consumer groups, each with the modification time of its settings. */
     private final Map<String, Long> deletions = new LinkedHashMap<>();
 
-    // What the entries since the last batch changed; applier thread only.
+    // Changes that are not yet written to the store; applier thread only.
     private final Set<AppliedQueue> touched = new LinkedHashSet<>();
     private final Set<Group> unwritten = new LinkedHashSet<>();
     private final Set<Group> refiltered = new LinkedHashSet<>();
     private final Set<Integer> deletedTopics = new LinkedHashSet<>();
-    /** Rows that are no longer where they were. */
+    /** The group rows to delete, because the group was purged or its key changed. */
     private final List<StoredGroup> vacated = new ArrayList<>();
 
     private final List<Integer> ended = new ArrayList<>();
@@ -85,18 +89,19 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
 
     private record Forgotten(int groupId, int topicId) {}
 
-    /** Where no deleted topic can come back, and all features are on. */
+    /** Creates an instance that assumes no topic is soft-deleted and all features are enabled. */
     public AppliedProgress(StateStore store, IntPredicate topicExists, QueueEnds ends) {
         this(store, topicExists, topicId -> true, ends, () -> true);
     }
 
     /**
-     * Loads what the store holds.
+     * Loads the consumer groups and their progress from the store.
      *
-     * @param topicExists by topic id, as of the entry that is being applied; also a deleted one that can come back
-     * @param topicShown not those: they make no lag, and no message of them fails
-     * @param ends for what operators see
-     * @param ackTimeoutsOn whether the feature level has acknowledgement timeouts, as of the entry that is being applied
+     * @param topicExists whether a topic id exists as of the entry being applied, including soft-deleted topics
+     * @param topicShown whether a topic id is not soft-deleted; soft-deleted topics report no lag and no failing
+     *     messages
+     * @param ends the offset ranges of queues, for the views that operators see
+     * @param ackTimeoutsOn whether the feature level has acknowledgement timeouts, as of the entry being applied
      */
     public AppliedProgress(
             StateStore store,
@@ -200,14 +205,14 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         unwritten.add(group);
     }
 
-    /** Rises with each change of settings, while this replica runs. */
+    /** Returns a counter that increases with each settings change. It restarts with the process. */
     public synchronized long settingsChanges() {
         return settingsChanges;
     }
 
     /**
-     * Whether the settings that another broker group has are worth a copy. A deletion reaches the broker groups one
-     * after the other, and the last one must not bring the consumer group back to the first.
+     * Returns whether to copy a consumer group's settings from another broker group. A deletion reaches broker groups
+     * one at a time, so a copy from one that still has the consumer group must not recreate it here.
      */
     public synchronized boolean wants(String name, GroupSettings theirs, long nowMillis) {
         return groups.containsKey(name)
@@ -215,13 +220,19 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
                 : theirs.matter(nowMillis) && theirs.changedMillis() > deletions.getOrDefault(name, -1L);
     }
 
-    /** Whether the group came as a copy a while ago, and no operator has created it here: one may be about to. */
+    /**
+     * Returns whether the consumer group exists here only because its settings were copied from another broker group.
+     * An operator may still be about to create it.
+     */
     public synchronized boolean isOnlyCopied(String name) {
         Group group = groups.get(name);
         return group != null && group.onlyCopied;
     }
 
-    /** The readers begin with the first message of a new topic. On the applier thread. */
+    /**
+     * Starts the given consumer groups at the first message of a topic that was just extended to this broker group.
+     * Applier thread only.
+     */
     public synchronized void topicSpread(int topicId, int queueCount, List<Reader> readers, long entryTimeMillis) {
         for (Reader reader : readers) {
             ProgressChange start = reader.pulls() ? new ProgressChange.PullCommitted(0) : new ProgressChange.Opened(0);
@@ -233,7 +244,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         }
     }
 
-    /** The groups that have progress in the topic, sorted by name. */
+    /** Returns the consumer groups that have progress in the topic, sorted by name. */
     public synchronized List<Reader> readers(int topicId) {
         List<Reader> readers = new ArrayList<>();
         groups.forEach((name, group) -> {
@@ -246,7 +257,10 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         return readers;
     }
 
-    /** Ids of the topics in which the group's consumers have received, and not only pulled; ascending. */
+    /**
+     * Returns the ids, ascending, of the topics that the group has consumed with acknowledgements and not only by
+     * pulling.
+     */
     public synchronized List<Integer> receivedTopics(String name) {
         return Optional.ofNullable(groups.get(name)).map(group -> group.topics).orElse(Map.of()).entrySet().stream()
                 .filter(topic -> topic.getValue().values().stream().anyMatch(queue -> queue.progress.opened()))
@@ -254,7 +268,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
                 .toList();
     }
 
-    /** Whether the group has progress in the topic. */
+    /** Returns whether the consumer group has progress in the topic. */
     public synchronized boolean hasBegun(String name, int topicId) {
         Group group = groups.get(name);
         return group != null && group.topics.containsKey(topicId);
@@ -271,7 +285,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         }
     }
 
-    /** Filters of the group in the topic that may count although no consumer has them. */
+    /** Returns the group's stored filters for the topic, which may apply even if no connected consumer uses them. */
     @Override
     public synchronized List<KeptFilter> keptFilters(String name, int topicId) {
         return Optional.ofNullable(groups.get(name))
@@ -292,8 +306,8 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
     }
 
     /**
-     * Returns the acknowledgement timeout in force. Groups from before the feature keep the longest one by default, so
-     * that an upgrade causes no duplicates; so do FIFO topics, where an expired lease can break the order.
+     * Returns the effective acknowledgement timeout. It defaults to the maximum for groups that predate the feature, so
+     * that an upgrade causes no duplicates, and for FIFO topics, where an expired lease can break the order.
      */
     public synchronized Duration ackTimeout(String name, boolean fifo) {
         Group group = groups.get(name);
@@ -306,10 +320,10 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
     }
 
     /**
-     * The message goes to the dead letters: acknowledged for the group, if its lease has not changed since that was
-     * decided.
+     * Acknowledges a message that is dead-lettered, redriven or consumed by an atomic send, provided that its lease
+     * still has the expected nonce.
      *
-     * @return whether it was
+     * @return whether the message was acknowledged
      */
     public synchronized boolean bury(Release.Settled settled, long entryTimeMillis) {
         Group group = groups.get(settled.group());
@@ -322,7 +336,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         return queue.isPresent();
     }
 
-    /** Whether {@link #bury} would do it. */
+    /** Returns whether the message's lease still has the expected nonce, so that {@link #bury} would succeed. */
     public synchronized boolean stands(Release.Settled settled) {
         return leasedQueue(settled).isPresent();
     }
@@ -360,7 +374,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         }
     }
 
-    /** For good. */
+    /** Deletes the consumer group and its progress permanently. */
     private void end(Group group) {
         hidden.remove(group.stored.groupId());
         group.topics.values().forEach(queues -> touched.removeAll(queues.values()));
@@ -370,7 +384,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         ended.add(group.stored.groupId());
     }
 
-    /** Its row gets another key; its progress hangs on the id, and stays. */
+    /** Moves the group's row to another key. Its progress is keyed by group id and does not move. */
     private void move(Group group, StoredGroup to) {
         vacated.add(group.stored);
         group.stored = to;
@@ -409,13 +423,13 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
     }
 
     /**
-     * A deleted group that can come back.
+     * A soft-deleted consumer group, which can be restored until the deadline.
      *
-     * @param topicIds in which it has progress
+     * @param topicIds the topics in which the group has progress
      */
     public record Deleted(String name, int groupId, long untilMillis, List<Integer> topicIds) {}
 
-    /** Sorted by id. */
+    /** Returns the soft-deleted consumer groups, sorted by id. */
     public synchronized List<Deleted> deleted() {
         return hidden.values().stream()
                 .map(group -> new Deleted(
@@ -451,7 +465,8 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
             }
         }
         for (QueueChange change : command.changes()) {
-            // A leader may not have heard of a deletion yet: what it still says would stay for ever.
+            // The leader may have proposed this change before it saw the topic's deletion. Applying it would leak the
+            // progress forever.
             if (topicExists.test(change.queue().topicId())) {
                 AppliedQueue queue = queue(change.queue());
                 queue.apply(change.change(), entryTimeMillis, ends);
@@ -463,7 +478,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
 
     @Override
     public synchronized void index(StateStore.Batch batch) {
-        // First what is gone: the name may be in use again, with another id.
+        // Deletions come first, because a new group with another id may already use the same name.
         vacated.forEach(group -> ProgressStore.deleteRow(batch, group));
         ended.forEach(groupId -> ProgressStore.deleteProgress(batch, groupId));
         if (!vacated.isEmpty()) {
@@ -489,15 +504,16 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         deletedTopics.clear();
     }
 
-    /** Forgets what groups did in a topic that is gone for good; its id is never used again. On the applier thread. */
+    /** Removes the progress of all groups in a purged topic, whose id is never reused. Applier thread only. */
     public synchronized void topicDeleted(int topicId) {
         stored().forEach(group -> forget(group, topicId));
         deletedTopics.add(topicId);
     }
 
     /**
-     * Takes back what push consumers hold of a topic that was deleted; that is no attempt. Their acknowledgements were
-     * refused meanwhile, and they would keep these messages for hours. On the applier thread.
+     * Shortens the leases that push consumers hold in a restored topic, without counting a delivery attempt. Their
+     * acknowledgements were rejected while the topic was deleted, so the messages would otherwise stay invisible for
+     * hours. Applier thread only.
      */
     public synchronized void topicReturned(int topicId, long entryTimeMillis) {
         long untilMillis = entryTimeMillis + AFTER_RETURN_MILLIS;
@@ -515,14 +531,16 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         }
     }
 
-    /** Receipt handles whose nonce is below this are of an earlier group of the name. */
+    /**
+     * Returns the lowest valid receipt handle nonce. Lower nonces belong to an earlier consumer group of the same name.
+     */
     public synchronized long handlesFrom(String group) {
         return Optional.ofNullable(groups.get(group))
                 .map(known -> known.stored.handlesFrom())
                 .orElse(handlesFrom);
     }
 
-    /** Differs after each change of the group's progress; 0 if there is no such group. */
+    /** Returns a counter that increases with each change of the group's progress; 0 if the group does not exist. */
     public synchronized long changes(String group) {
         return Optional.ofNullable(groups.get(group))
                 .map(known -> known.changes)
@@ -530,10 +548,11 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
     }
 
     /**
-     * Whether the group has had messages that are still stored: it would get them again if its progress were forgotten.
+     * Returns whether the group has consumed messages that are still retained, and would receive them again if its
+     * progress were deleted.
      */
     public boolean hadWhatIsStored(String name) {
-        // Looked up without the lock, which the applier needs: the store may have to be asked.
+        // Query the offsets without the lock, because they may need a store read, which would block the applier.
         Map<QueueRef, Long> stored = new HashMap<>();
         firstUnread(name)
                 .keySet()
@@ -559,7 +578,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         return groups.containsKey(group);
     }
 
-    /** Copies of the progress of a group in the queues of a topic, by queue id; queues without progress are absent. */
+    /** Returns copies of a group's progress in a topic, by queue id. Queues without progress are omitted. */
     public synchronized Map<Integer, QueueProgress> copyOf(String group, int topicId) {
         Map<Integer, QueueProgress> copies = new TreeMap<>();
         Optional.ofNullable(groups.get(group))
@@ -591,7 +610,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
 
     @Override
     public Optional<GroupView> group(String name) {
-        // Looked up without the lock, which the applier needs: the store may have to be asked.
+        // Query the offsets without the lock, because they may need a store read, which would block the applier.
         Map<QueueRef, Range> readable = new HashMap<>();
         firstUnread(name).forEach((queue, unread) -> {
             if (topicShown.test(queue.topicId())) {
@@ -601,7 +620,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         return view(name, readable);
     }
 
-    /** Offsets that can still be read and that the group may not have read yet. */
+    /** The range of retained offsets that the consumer group may not have read yet. */
     private record Range(long first, long end) {}
 
     private Range readable(QueueRef queue, long firstUnread) {
@@ -654,7 +673,9 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         return failing;
     }
 
-    /** How many {@link #failing} and {@link #refused} have together. */
+    /**
+     * Returns the number of the group's messages in the topic that {@link #failing} or {@link #refused} would report.
+     */
     public synchronized long countFailing(String name, int topicId) {
         return Optional.ofNullable(groups.get(name)).map(group -> group.topics.get(topicId)).stream()
                 .flatMap(queues -> queues.values().stream())
@@ -663,10 +684,10 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
                 .count();
     }
 
-    /** A message that waits for another attempt, with what its consumer said of the last one. */
+    /** A negatively acknowledged message that awaits redelivery, with the failure reason that its consumer gave. */
     public record Refused(int topicId, String failure) {}
 
-    /** At most so many, of the topics that are asked for. */
+    /** Returns up to {@code max} negatively acknowledged messages of the group in the matching topics. */
     public synchronized List<Refused> refused(String name, IntPredicate ofTopic, int max) {
         List<Refused> refused = new ArrayList<>();
         Optional.ofNullable(groups.get(name)).map(group -> group.topics).orElse(Map.of()).entrySet().stream()
@@ -714,16 +735,16 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
     private static final class Group {
 
         StoredGroup stored;
-        /** Since this replica started. */
+        /** The number of progress changes since this process started. */
         long changes;
-        /** The same. */
+        /** Whether the group was created only by copying settings from another broker group. Not persisted. */
         boolean onlyCopied;
 
         final Map<Integer, Map<Integer, AppliedQueue>> topics = new TreeMap<>();
 
-        /** By topic. */
+        /** The retained filters, by topic id. */
         final Map<Integer, List<KeptFilter>> filters = new TreeMap<>();
-        /** Topics whose filters the store does not have yet. */
+        /** The topics whose changed filters are not yet written to the store. */
         final Set<Integer> refiltered = new TreeSet<>();
 
         Group(StoredGroup stored) {
@@ -742,10 +763,13 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         }
     }
 
-    /** Progress with the memory of what of it lies in the store and what of that is stale. */
+    /** The progress in one queue, together with which of its rows exist in the store and which must be rewritten. */
     private static final class AppliedQueue {
 
-        /** Above it a range is deleted, which readers of the store pay for until it is compacted. */
+        /**
+         * The maximum number of chunks to delete individually. More are deleted as a range, which slows store reads
+         * until the next compaction.
+         */
         private static final int DELETED_ONE_BY_ONE_MAX = 64;
 
         private final StoredQueue key;
@@ -756,7 +780,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         private final Set<Long> dirtyBlocks = new TreeSet<>();
 
         /**
-         * Messages that the group passed unread since this replica started, because the log did not have them any more.
+         * The number of messages that were deleted unread and that the group has skipped since this process started.
          */
         private long passedUnread;
 
@@ -784,7 +808,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
             if (change instanceof ProgressChange.Acked acked) {
                 long end = acked.first() + acked.count();
                 touch(acked.first(), end, AckedOffsets.CHUNK_OFFSETS, dirtyChunks);
-                // It may be millions: what has no lease in the store has none to delete.
+                // The range may cover millions of offsets, so mark only the lease blocks that exist in the store.
                 dirtyBlocks.addAll(storedBlocks.subSet(blockOf(acked.first()), true, blockOf(end), true));
             } else if (change instanceof ProgressChange.Leased leased) {
                 touch(leased.first(), leased.first() + leased.count(), ProgressStore.LEASE_BLOCK_OFFSETS, dirtyBlocks);
@@ -818,11 +842,11 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
             long baseChunk = base / AckedOffsets.CHUNK_OFFSETS;
             NavigableSet<Long> passed = storedChunks.headSet(baseChunk, false);
             if (passed.size() > DELETED_ONE_BY_ONE_MAX) {
-                // A message was missing for long, and millions after it were acknowledged.
+                // One message stayed unacknowledged for a long time while millions of later ones were acknowledged.
                 ProgressStore.deleteChunksBelow(batch, key, baseChunk);
                 passed.clear();
             }
-            // Also the block that holds the base: an advance can end in the middle of it.
+            // Include the chunk and block that contain the base, because the base can advance into the middle of them.
             dirtyChunks.addAll(storedChunks.headSet(baseChunk, true));
             dirtyBlocks.addAll(storedBlocks.headSet(base / ProgressStore.LEASE_BLOCK_OFFSETS, true));
             for (long number : dirtyChunks) {

@@ -14,29 +14,29 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Many changes of progress in one entry. Groups that are named here and unknown are created by applying it.
- *
+ * The command that records many consumer progress changes in one log entry. Applying it creates any listed consumer
+ * group that does not exist.
  * <pre>
  * field            bytes    meaning
  * kind             1        {@link Kind#CONSUME}
  * version          1        1
  * timestampMillis  8        leader's clock, big endian
  * groups           ..       varint count, then each: varint length, UTF-8
- * texts            ..       the same: clients and failures
+ * texts            ..       likewise: client ids and failure reasons
  * changes          ..       varint count, then each: type (1 byte) and its fields as varints unless said otherwise
- *   0 select                group (index), topic id, queue id: of the changes that follow
+ *   0 select                group (index), topic id, queue id: the queue of the following changes
  *   1 opened                base
  *   2 leased                first, count, attempt, visibleAtMillis, nonce (8), client (index), attemptKey (8), kind
  *   3 acked                 first, count
  *   4 advanced              offset
  *   5 pull committed        offset
- *   7 sought                base, nonce from which handles are good (8); from feature level 3 on
+ *   7 offset reset          base, lowest valid receipt handle nonce (8); from feature level 3 on
  *   8 skipped               offset
- *   9 refused               as leased, then failure (index); from feature level 8 on
+ *   9 nacked                as leased, then failure (index); from feature level 8 on
  * </pre>
  *
- * @param groups names; at least those that the changes mention
- * @param changes in the order in which they take effect
+ * @param groups the consumer group names, including at least those that the changes refer to
+ * @param changes the changes, in the order in which they take effect
  */
 public record ConsumeCommand(long timestampMillis, List<String> groups, List<QueueChange> changes) implements Command {
 
@@ -58,7 +58,7 @@ public record ConsumeCommand(long timestampMillis, List<String> groups, List<Que
         changes = List.copyOf(changes);
     }
 
-    /** One change in one queue. */
+    /** One progress change of one consumer group in one queue. */
     public record QueueChange(QueueRef queue, ProgressChange change) {}
 
     @Override

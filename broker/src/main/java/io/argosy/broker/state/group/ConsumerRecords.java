@@ -33,7 +33,10 @@ import java.util.UUID;
  */
 public final class ConsumerRecords implements CommandApplier {
 
-    /** Replicas must agree on the limit, so another one needs a feature level. A record takes about 200 bytes. */
+    /**
+     * The maximum number of records, each about 200 bytes. Replicas must agree on the limit, so changing it needs a
+     * feature level.
+     */
     static final int RECORDS_MAX = 50_000;
 
     private static final byte[] PREFIX = "consumer:".getBytes(StandardCharsets.US_ASCII);
@@ -48,12 +51,12 @@ public final class ConsumerRecords implements CommandApplier {
 
     private final List<Row> unwritten = new ArrayList<>();
 
-    /** Loads what the store holds. */
+    /** Loads the persisted state from the store. */
     public ConsumerRecords(StateStore store) {
         reload(store);
     }
 
-    /** Returns 0 if there is no such record. */
+    /** Returns the value of the record with this digest, or 0 if there is none. */
     public synchronized long get(UUID digest) {
         RecordConsumers.Change record = byDigest.get(digest);
         return record == null ? 0 : record.value();

@@ -5,24 +5,23 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Forgets a consumer group with all of its progress; nothing changes if there is none. One of the same name begins as
- * if there had never been one, and under a new id.
- *
+ * The command that deletes a consumer group and all of its progress. It has no effect if the group does not exist. A
+ * later group of the same name starts from scratch with a new id.
  * <pre>
  * field            offset  sizeBytes  meaning
- * handlesFrom          10          8  nonces of receipt handles below this are of groups that are gone
+ * handlesFrom          10          8  lower receipt handle nonces belong to deleted groups
  * until                18          8  version 2 only (feature level 9)
  * name                          rest  UTF-8
  * </pre>
  *
- * @param untilMillis it can come back until then; 0: it is gone for good
+ * @param untilMillis the deadline for restoring the group; 0 deletes it permanently
  */
 public record DeleteGroup(long timestampMillis, String name, long handlesFrom, long untilMillis) implements Command {
 
     private static final byte VERSION = 1;
     private static final byte VERSION_FOR_A_DAY = 2;
 
-    /** For good. */
+    /** Creates a command that deletes the consumer group permanently. */
     public DeleteGroup(long timestampMillis, String name, long handlesFrom) {
         this(timestampMillis, name, handlesFrom, 0);
     }

@@ -5,9 +5,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A consumer group forgets its progress and its filters in one topic, as if it had never read it. Nothing changes if it
- * has none.
- *
+ * The command that removes a consumer group's progress and filters for one topic, as if the group had never read it. It
+ * has no effect if there are none.
  * <pre>
  * field            offset  sizeBytes  meaning
  * topicId              10          4

@@ -8,22 +8,24 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/** Consumer groups as applied on this replica, for operators; readable from any thread. */
+/** Read-only views of the consumer groups as applied on this replica, for admin requests. Any thread may call them. */
 public interface GroupViews {
 
-    /** Names of all groups, sorted. */
+    /** Returns the sorted names of all consumer groups. */
     List<String> groups();
 
     Optional<GroupView> group(String name);
 
-    /** What the group has of its own; nothing if there is none. */
+    /** Returns the settings that the group overrides; empty settings if the group does not exist. */
     GroupSettings settings(String name);
 
     /**
-     * @param createdMillis entry time of the first use
-     * @param queues queues in which the group has progress, by topic and queue
-     * @param inFlightByClient the number of messages that each client holds; the empty id stands for messages that wait
-     *     for their next attempt
+     * A snapshot of one consumer group's progress.
+     *
+     * @param createdMillis the entry time of the group's first use
+     * @param queues the queues in which the group has progress, sorted by topic and queue id
+     * @param inFlightByClient the number of messages that each client holds; the empty id stands for messages that
+     *     await redelivery
      */
     record GroupView(
             String name, int groupId, long createdMillis, List<QueueView> queues, Map<String, Long> inFlightByClient) {
@@ -38,15 +40,17 @@ public interface GroupViews {
     }
 
     /**
-     * @param base everything below is acknowledged or was deleted, the base itself is not acknowledged: the offset that
-     *     blocks, if anything is acknowledged above it
-     * @param ackedAbove acknowledged offsets above the base
-     * @param inFlight handed out at least once and not acknowledged
-     * @param lag messages in the queue that the group has not acknowledged and can still read
-     * @param pullOffset committed by a consumer that pulls
-     * @param deletedUnread messages that were deleted before the group had read them: those that it has not passed yet,
-     *     and those that it passed since this replica started
-     * @param end offset of the next message of the queue
+     * A snapshot of a consumer group's progress in one queue.
+     *
+     * @param base the lowest offset that is neither acknowledged nor skipped; it blocks progress if later offsets are
+     *     acknowledged
+     * @param ackedAbove the number of acknowledged offsets above the base
+     * @param inFlight the number of messages delivered at least once and not acknowledged
+     * @param lag the number of retained messages that the group has not acknowledged
+     * @param pullOffset the offset committed by a pull consumer
+     * @param deletedUnread the number of messages deleted before the group read them: those still ahead of its
+     *     position, plus those it has skipped since this process started
+     * @param end the offset of the queue's next message
      */
     record QueueView(
             int topicId,
@@ -59,21 +63,32 @@ public interface GroupViews {
             long deletedUnread,
             long end) {}
 
-    /** What consumers of the group want of the topic, or wanted when they were there, sorted by expression. */
+    /** Returns the filters that current or recent consumers of the group use for the topic, sorted by expression. */
     List<KeptFilter> keptFilters(String name, int topicId);
 
-    /** Messages that the group got twice or more and has not acknowledged, at most so many of each queue. */
+    /**
+     * Returns unacknowledged messages that were delivered to the group more than once, at most {@code maxOfQueue} per
+     * queue.
+     */
     List<Failing> failing(String name, int maxOfQueue);
 
-    /** @param untilMillis when the last attempt is over, or the next one may begin */
+    /**
+     * An unacknowledged message that was delivered more than once.
+     *
+     * @param untilMillis when the current attempt expires, or the next one may begin
+     */
     record Failing(int topicId, int queueId, long offset, int attempts, long untilMillis) {}
 
     /**
-     * For each group and queue of the topic, the first message that the group has not read, deleted or not, even if
-     * there is none yet.
+     * Returns the first unread offset of each consumer group in each queue of the topic. The message at that offset may
+     * be deleted, or may not exist yet.
      */
     List<Unread> unread(int topicId);
 
-    /** @param offset everything below is acknowledged, or committed by a consumer that pulls */
+    /**
+     * The first unread offset of a consumer group in a queue.
+     *
+     * @param offset all lower offsets are acknowledged, or committed by a pull consumer
+     */
     record Unread(String group, int queueId, long offset) {}
 }

@@ -6,11 +6,15 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * Which filters a group has in a topic, also for consumers that are away. Bounded: those that were in use last stay.
+ * Merges changes into a consumer group's retained filters for a topic. The list is bounded, and the least recently used
+ * filters are evicted first.
  */
 final class KeptFilters {
 
-    /** What is applied must be equal on all replicas: these numbers belong to the feature level that brought them. */
+    /**
+     * The maximum number of filters. Replicas must agree on this limit and the next, so changing either needs a feature
+     * level.
+     */
     static final int FILTERS_MAX = 256;
 
     static final int CHARACTERS_MAX = 65_536;
@@ -20,7 +24,7 @@ final class KeptFilters {
 
     private KeptFilters() {}
 
-    /** Sorted by expression. */
+    /** Returns the filters after applying the changes and the limits, sorted by expression. */
     static List<KeptFilter> changed(List<KeptFilter> before, List<KeptFilter> changes) {
         TreeSet<KeptFilter> filters = new TreeSet<>(KeptFilter.BY_EXPRESSION);
         filters.addAll(before);

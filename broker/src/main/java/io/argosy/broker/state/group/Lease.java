@@ -1,20 +1,20 @@
 package io.argosy.broker.state.group;
 
 /**
- * The record of a message that was delivered and not acknowledged. An expired lease remains, to count the attempts.
+ * The record of a message that was delivered and not acknowledged. An expired lease is kept to count the attempts.
  *
- * @param attempt number of the last delivery, from 1; 0 if the only delivery was undone
- * @param visibleAtMillis leader's clock, since 1970: from then on the message can be redelivered
- * @param nonce equal in the receipt handles that are valid for this lease; term in the upper half. Negative in a stale
- *     lease
- * @param clientId the client that holds the message; empty while the message waits for its next attempt
- * @param attemptKey hash of the client and the attempt_id of the request; 0 once the lease is {@link #confirmed}
- * @param failure the reason that a consumer gave with its negative acknowledgement, until the next delivery; else empty
+ * @param attempt the number of the last delivery, starting at 1; 0 if the only delivery was undone
+ * @param visibleAtMillis when the message can be redelivered, in epoch milliseconds on the leader's clock
+ * @param nonce the value that a receipt handle must carry to be valid for this lease, with the Raft term in its upper
+ *     half; negative in a stale lease
+ * @param clientId the client that holds the message; empty while the message awaits redelivery
+ * @param attemptKey the hash of the client and the request's attempt_id; 0 once the lease is {@link #confirmed}
+ * @param failure the reason given with a negative acknowledgement, kept until the next delivery; otherwise empty
  */
 public record Lease(
         int attempt, long visibleAtMillis, long nonce, String clientId, long attemptKey, Kind kind, String failure) {
 
-    /** The source of a lease's duration. The codes are stored. */
+    /** The source of a lease's duration. The codes are persisted. */
     public enum Kind {
         /** The duration that a simple consumer asked for, or a retry delay. */
         TIMED(0),
@@ -43,7 +43,7 @@ public record Lease(
         this(attempt, visibleAtMillis, nonce, clientId, attemptKey, autoRenew ? Kind.PUSH : Kind.TIMED, "");
     }
 
-    /** Returns whether a push consumer holds the message. Such a lease also ends when its consumer does. */
+    /** Returns whether a push consumer holds the message. Such a lease also ends when the consumer goes away. */
     public boolean autoRenew() {
         return kind != Kind.TIMED;
     }
@@ -53,20 +53,22 @@ public record Lease(
     }
 
     /**
-     * No consumer has the message any more, and none gets it before that time.
+     * Returns this lease released by its consumer, with the message invisible until the given time.
      *
-     * @param counts whether this was an attempt
+     * @param counts whether the delivery counts as an attempt
      */
     public Lease over(boolean counts, long millis) {
         return new Lease(counts ? attempt : attempt - 1, millis, nonce, "", 0, Kind.TIMED, failure);
     }
 
-    /** Some consumer got the message. */
+    /** Returns whether the message has reached any consumer. */
     public boolean wasHeard() {
         return attempt > 0 || nonce != 0;
     }
 
-    /** Returns whether a push consumer got the message so recently that a lost connection may have lost it. */
+    /**
+     * Returns whether the message was sent to a push consumer so recently that a broken connection may have lost it.
+     */
     public boolean isUnconfirmed() {
         return autoRenew() && attemptKey != 0;
     }
@@ -82,10 +84,11 @@ public record Lease(
     }
 
     /**
-     * The group goes on elsewhere while a consumer works on the message. No handle is good for this lease any more: it
-     * says that the consumer is busy with the message group until it has used its handle, is gone, or its time is over.
+     * Returns this lease marked stale, because the group's offset was reset while a consumer was processing the
+     * message. A stale lease accepts no receipt handle. It only blocks the message group until the consumer uses its
+     * handle, disconnects or times out.
      *
-     * @param comesAgain after that; else the group is done with the message
+     * @param comesAgain whether the message is redelivered afterwards; otherwise it is skipped
      */
     public Lease stale(boolean comesAgain) {
         return new Lease(comesAgain ? 1 : 0, visibleAtMillis, -handleNonce(), clientId, attemptKey, kind, "");
@@ -95,22 +98,25 @@ public record Lease(
         return nonce < 0;
     }
 
-    /** It is stale, and the message lies before the place where the group went on. */
+    /** Returns whether the lease is stale and its message is before the offset that the group was reset to. */
     public boolean isSkipped() {
         return isStale() && attempt == 0;
     }
 
-    /** As it stands in the handle that the consumer got, whether that is still good or not. */
+    /** Returns the nonce in the consumer's receipt handle, even if the lease is stale. */
     public long handleNonce() {
         return Math.abs(nonce);
     }
 
-    /** A consumer works on the message. */
+    /** Returns whether a consumer holds the message and the lease has not expired. */
     public boolean isInWork(long nowMillis) {
         return !clientId.isEmpty() && visibleAtMillis > nowMillis;
     }
 
-    /** The message never reached the client: visible at once, and this attempt does not count. */
+    /**
+     * Returns the lease for a message that never reached its client: the message is visible immediately, and the
+     * attempt is not counted.
+     */
     public Lease undone() {
         return new Lease(attempt - 1, 0, 0, "", 0, false);
     }

@@ -9,22 +9,22 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * A set of offsets at one bit each, in chunks of {@link #CHUNK_OFFSETS}. Complete chunks share one array, and there is
- * none for offsets that never were in the set: long runs and long gaps cost next to nothing. Not thread-safe.
+ * A bitmap of offsets, in chunks of {@link #CHUNK_OFFSETS}. Full chunks share one array and unused chunks are not
+ * allocated, so long runs and long gaps take almost no memory. Not thread-safe.
  */
 public final class OffsetSet {
 
     public static final int CHUNK_OFFSETS = 4096;
     private static final int CHUNK_WORDS = CHUNK_OFFSETS / Long.SIZE;
 
-    /** Never written to. */
+    /** The array that all full chunks share. It must never be modified. */
     private static final long[] COMPLETE = new long[CHUNK_WORDS];
 
     static {
         Arrays.fill(COMPLETE, -1);
     }
 
-    /** Of heap for the entry in the map, and for an array. */
+    /** The estimated heap size of a chunk's map entry, without its array. */
     private static final int ENTRY_BYTES = 64;
 
     private static final int ARRAY_BYTES = 16 + CHUNK_OFFSETS / Byte.SIZE;
@@ -41,12 +41,12 @@ public final class OffsetSet {
         bytes = source.bytes;
     }
 
-    /** How many offsets are in the set. */
+    /** Returns the number of offsets in the set. */
     public long size() {
         return size;
     }
 
-    /** Of heap, estimated. */
+    /** Returns the estimated heap size of the set. */
     public long bytes() {
         return bytes;
     }
@@ -56,7 +56,7 @@ public final class OffsetSet {
         return words != null && (words[wordOf(offset)] & 1L << offset) != 0;
     }
 
-    /** Adds offsets first to end - 1. */
+    /** Adds the offsets in [first, end). */
     public void add(long first, long end) {
         long from = first;
         while (from < end) {
@@ -95,7 +95,7 @@ public final class OffsetSet {
         }
     }
 
-    /** Takes everything below the offset out of the set. */
+    /** Removes all offsets below the given one. */
     public void removeBelow(long offset) {
         long number = offset / CHUNK_OFFSETS;
         while (!chunks.isEmpty() && chunks.firstKey() < number) {
@@ -124,7 +124,7 @@ public final class OffsetSet {
         }
     }
 
-    /** The lowest offset, at or above the given one, that is not in the set. */
+    /** Returns the lowest offset at or above the given one that is not in the set. */
     public long nextMissing(long from) {
         long offset = from;
         while (true) {
@@ -144,7 +144,7 @@ public final class OffsetSet {
         }
     }
 
-    /** The lowest offset, at or above the given one, that is in the set. */
+    /** Returns the lowest offset at or above the given one that is in the set. */
     public OptionalLong next(long from) {
         for (Map.Entry<Long, long[]> chunk :
                 chunks.tailMap(from / CHUNK_OFFSETS).entrySet()) {
@@ -159,7 +159,7 @@ public final class OffsetSet {
         return OptionalLong.empty();
     }
 
-    /** How many of the offsets first to end - 1 are in the set. */
+    /** Returns how many offsets in [first, end) are in the set. */
     public long count(long first, long end) {
         if (first >= end) {
             return 0;
@@ -185,19 +185,19 @@ public final class OffsetSet {
         return count;
     }
 
-    /** The words of a chunk; empty if no offset of it is in the set. */
+    /** Returns a copy of a chunk's bitmap words; empty if no bit is set. */
     Optional<long[]> chunk(long number) {
         return Optional.ofNullable(chunks.get(number))
                 .filter(words -> words == COMPLETE || count(words, 0, CHUNK_OFFSETS) > 0)
                 .map(long[]::clone);
     }
 
-    /** Numbers of the chunks that are kept. */
+    /** Returns the numbers of the allocated chunks. */
     Set<Long> chunkNumbers() {
         return Set.copyOf(chunks.keySet());
     }
 
-    /** Puts back a chunk that {@link #chunk} gave. */
+    /** Restores a chunk that {@link #chunk} returned. */
     void restoreChunk(long number, long[] words) {
         if (words.length != CHUNK_WORDS) {
             throw new IllegalArgumentException("chunk of " + words.length + " words");
@@ -211,7 +211,7 @@ public final class OffsetSet {
         return (int) (offset % CHUNK_OFFSETS) / Long.SIZE;
     }
 
-    /** The bits of the word of the first offset that stand for it and what follows below the end. */
+    /** Returns the bit mask of the offsets in [first, end) within the word that contains {@code first}. */
     private static long mask(long first, long end) {
         long upper = end >= (first & -Long.SIZE) + Long.SIZE ? -1L : ~(-1L << end);
         return -1L << first & upper;

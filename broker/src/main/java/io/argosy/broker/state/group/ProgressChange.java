@@ -3,14 +3,14 @@ package io.argosy.broker.state.group;
 import java.util.Optional;
 
 /**
- * What can happen to the progress of one group in one queue. Unconditional: the leader decides, and every replica
- * applies the change as it is, so that leader, followers and replay reach equal state (R59).
+ * A change of one consumer group's progress in one queue. The leader decides each change, and every replica applies it
+ * unconditionally, so the leader, followers and log replay reach the same state (R59).
  */
 public sealed interface ProgressChange {
 
     void applyTo(QueueProgress progress);
 
-    /** Both in one, if the next one goes on where this one ends. */
+    /** Merges this change with the next one, if they are alike and their offset ranges are adjacent. */
     default Optional<ProgressChange> with(ProgressChange next) {
         if (this instanceof Acked acked && next instanceof Acked more && acked.first + acked.count == more.first) {
             return Optional.of(new Acked(acked.first, acked.count + more.count));
@@ -24,7 +24,7 @@ public sealed interface ProgressChange {
         return Optional.empty();
     }
 
-    /** The group has nothing to do with offsets below the base; ignored if it has progress already. */
+    /** Sets the group's starting offset in the queue. Ignored if the starting offset is already set. */
     record Opened(long base) implements ProgressChange {
         @Override
         public void applyTo(QueueProgress progress) {
@@ -32,7 +32,10 @@ public sealed interface ProgressChange {
         }
     }
 
-    /** Offsets first to first + count - 1 have this lease now: hand-out, change of visibility, release, undo. */
+    /**
+     * Sets the lease of {@code count} consecutive offsets, for a delivery, a visibility change, a release or an undone
+     * delivery.
+     */
     record Leased(long first, int count, Lease lease) implements ProgressChange {
         @Override
         public void applyTo(QueueProgress progress) {
@@ -40,7 +43,7 @@ public sealed interface ProgressChange {
         }
     }
 
-    /** Offsets first to first + count - 1 are done with. */
+    /** Acknowledges {@code count} consecutive offsets. */
     record Acked(long first, int count) implements ProgressChange {
         @Override
         public void applyTo(QueueProgress progress) {
@@ -48,7 +51,7 @@ public sealed interface ProgressChange {
         }
     }
 
-    /** Nothing below the offset will be delivered any more: the log does not have it. */
+    /** Advances the group to the offset, because earlier messages were deleted from the log. */
     record Advanced(long offset) implements ProgressChange {
         @Override
         public void applyTo(QueueProgress progress) {
@@ -57,9 +60,9 @@ public sealed interface ProgressChange {
     }
 
     /**
-     * The group goes on from there, back or ahead: what it knew of the queue is forgotten.
+     * Resets the group to an earlier or later offset, discarding its acknowledgements and leases in the queue.
      *
-     * @param handlesFrom nonces of receipt handles below this acknowledge nothing any more
+     * @param handlesFrom the lowest receipt handle nonce that is valid after the reset
      */
     record Sought(long base, long handlesFrom) implements ProgressChange {
         @Override
@@ -68,7 +71,7 @@ public sealed interface ProgressChange {
         }
     }
 
-    /** The group does not want what is before the offset; the rest is as it was. */
+    /** Skips all messages before the offset, and leaves the progress of later messages unchanged. */
     record Skipped(long offset) implements ProgressChange {
         @Override
         public void applyTo(QueueProgress progress) {
@@ -76,7 +79,7 @@ public sealed interface ProgressChange {
         }
     }
 
-    /** Where a consumer that pulls by offset says it stands. */
+    /** Records the offset that a pull consumer committed. */
     record PullCommitted(long offset) implements ProgressChange {
         @Override
         public void applyTo(QueueProgress progress) {

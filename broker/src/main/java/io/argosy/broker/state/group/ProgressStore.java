@@ -22,21 +22,21 @@ import java.util.OptionalLong;
 import java.util.function.BiConsumer;
 
 /**
- * How progress lies in the store. Integers are big endian, so that keys sort by number.
- *
+ * Reads and writes consumer groups and their progress in the state store. Integers are big endian, so keys sort
+ * numerically.
  * <pre>
  * family    key                                                    value
  * groups    UTF-8 name                                             version (1), groupId (4), createdMillis (8); version 2:
  *                                                                  then attributes: count (1), each id (1), length (2), value.
- *                                                                  1: nonces of handles below this are of earlier groups (8);
+ *                                                                  1: lowest valid receipt handle nonce (8);
  *                                                                  others: {@link GroupSettings}
- * groups    0 (1) groupId (4)                                      the same, of a deleted group that can come back.
- *                                                                  Attribute 9: until when (8), UTF-8 name
- * meta      "groups"                                               last groupId (4), that bound for new groups (8); only once
+ * groups    0 (1) groupId (4)                                      likewise, for a soft-deleted group.
+ *                                                                  Attribute 9: restore deadline (8), UTF-8 name
+ * meta      "groups"                                               last groupId (4), lowest nonce for new groups (8); only once
  *                                                                  a group was deleted
  * meta      "groups-11"                                            id of the first group created at feature level 11 or above (4)
  * progress  groupId (4) topicId (4) queueId (4) 0                  version (1), opened (1), base (8), pullOffset (8, -1 none);
- *                                                                  version 2: then nonces of handles below this are old (8)
+ *                                                                  version 2: then lowest valid receipt handle nonce (8)
  * progress  groupId (4) topicId (4) queueId (4) 1 chunkNumber (8)  acked bitmap, 64 words: offsets above base only
  * progress  groupId (4) topicId (4) queueId (4) 2 blockNumber (8)  leases of 256 offsets, see {@link #encodeLeases}
  * progress  groupId (4) topicId (4) -1 (4) 3                       filters of the group in the topic, see {@link KeepFilters}
@@ -65,8 +65,11 @@ final class ProgressStore {
     private ProgressStore() {}
 
     /**
-     * @param handlesFrom nonces of receipt handles below this are of earlier groups of the name; 0 if there was none
-     * @param deletedUntilMillis it is deleted, and can come back until then; 0 if it is not
+     * The stored row of a consumer group.
+     *
+     * @param handlesFrom the lowest valid receipt handle nonce; lower ones belong to earlier groups of the same name. 0
+     *     if there was no such group
+     * @param deletedUntilMillis the restore deadline if the group is soft-deleted; otherwise 0
      */
     record StoredGroup(
             String name,
@@ -76,7 +79,7 @@ final class ProgressStore {
             GroupSettings settings,
             long deletedUntilMillis) {
 
-        /** One that is not deleted. */
+        /** Creates the row of a group that is not deleted. */
         StoredGroup(String name, int groupId, long createdMillis, long handlesFrom, GroupSettings settings) {
             this(name, groupId, createdMillis, handlesFrom, settings, 0);
         }
@@ -86,7 +89,7 @@ final class ProgressStore {
         }
     }
 
-    /** What outlives the groups: ids are not used again, and neither are receipt handles. */
+    /** The counters that outlive deleted consumer groups, so that group ids and receipt handles are never reused. */
     record Memory(int lastGroupId, long handlesFrom) {
         static final Memory NONE = new Memory(0, 0);
     }
@@ -108,7 +111,7 @@ final class ProgressStore {
                         .array());
     }
 
-    /** Returns 0 if no group was created at feature level 11 or above. */
+    /** Returns the id of the first group created at feature level 11 or above; 0 if there is none. */
     static int loadFirstAtLevel11(StateStore store) {
         return store.get(Family.META, FIRST_AT_LEVEL_11_KEY)
                 .map(value -> ByteBuffer.wrap(value).getInt())
@@ -136,7 +139,7 @@ final class ProgressStore {
                 : ByteBuffer.allocate(5).put((byte) 0).putInt(group.groupId()).array();
     }
 
-    /** Identifies the keys of one queue. */
+    /** The key prefix of one consumer group's progress rows for one queue. */
     record StoredQueue(int groupId, int topicId, int queueId) {}
 
     static void putGroup(StateStore.Batch batch, StoredGroup group) {
@@ -211,7 +214,10 @@ final class ProgressStore {
         return new StoredGroup(name, groupId, createdMillis, handlesFrom, settings, deletedUntilMillis);
     }
 
-    /** Calls back once per queue of the group, in order, with its progress as stored; and with its filters by topic. */
+    /**
+     * Loads a group's progress, calling {@code visitor} once per queue in key order and {@code filters} once per topic
+     * that has filters.
+     */
     static void loadProgress(
             StateStore store,
             int groupId,
@@ -312,10 +318,10 @@ final class ProgressStore {
     }
 
     /**
-     * Version (1), number of clients (varint) and their ids, then runs of equal leases until the end: first offset,
-     * count, attempt, visibleAtMillis as varints, nonce (8, little endian), client index (varint), attemptKey (8,
-     * little endian), autoRenew (1). Version 2, only if a lease has a failure: failures stand among the ids, and each
-     * run ends with the index of its own (varint).
+     * Encodes a block of leases: version (1), the number of client ids (varint), the ids, and then runs of equal
+     * leases. A run is first offset, count, attempt and visibleAtMillis as varints, nonce (8, little endian), client
+     * index (varint), attemptKey (8, little endian) and lease kind (1). Version 2 is written only if a lease has a
+     * failure reason: the reasons are listed among the ids, and each run ends with the index of its reason (varint).
      */
     private static byte[] encodeLeases(NavigableMap<Long, Lease> leases) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(64 + 8 * leases.size());

@@ -7,18 +7,16 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * How far one group is in one queue. Both the applied state and the leader's view ahead of it are instances of this
- * class and change by the same {@link ProgressChange}s. Not thread-safe.
+ * One consumer group's progress in one queue. The applied state and the leader's not yet replicated view are both
+ * instances of this class, and are updated by the same {@link ProgressChange}s. Not thread-safe.
  *
- * <p>Every offset is in exactly one of these: acknowledged, leased (handed out at least once), untouched.
- *
+ * <p>Every offset is either acknowledged, leased (delivered at least once) or untouched.
  * <pre>
  * base = min offset not acknowledged
  * next = min offset neither acknowledged nor leased;  base <= next
  * </pre>
- *
- * Offsets above {@code next} can be acknowledged or leased: a hand-out that did not reach the log before its leader
- * died is acknowledged at the next leader all the same (D20).
+ * Offsets above {@code next} can be acknowledged or leased, because a new leader accepts acknowledgements for
+ * deliveries that the previous leader never logged (D20).
  */
 public final class QueueProgress {
 
@@ -46,12 +44,12 @@ public final class QueueProgress {
         handlesFrom = source.handlesFrom;
     }
 
-    /** Nonces of receipt handles below this are from before the group went elsewhere; 0 if it never did. */
+    /** Returns the lowest receipt handle nonce that is valid since the last offset reset; 0 if there was no reset. */
     public long handlesFrom() {
         return handlesFrom;
     }
 
-    /** Where the group starts is decided. */
+    /** Returns whether the group's starting offset in this queue has been set. */
     public boolean opened() {
         return opened;
     }
@@ -64,7 +62,7 @@ public final class QueueProgress {
         return next;
     }
 
-    /** Of heap for what is acknowledged above the base. */
+    /** Returns the estimated heap size of the acknowledgements above the base. */
     public long ackedBytes() {
         return acked.bytes();
     }
@@ -77,7 +75,7 @@ public final class QueueProgress {
         return acked.contains(offset);
     }
 
-    /** The lowest offset at or above the given one that is not acknowledged. */
+    /** Returns the lowest unacknowledged offset at or above the given one. */
     public long nextUnacked(long from) {
         return acked.nextMissing(from);
     }
@@ -90,7 +88,7 @@ public final class QueueProgress {
         return Collections.unmodifiableNavigableMap(leases);
     }
 
-    /** Leases of offsets from first to end - 1. */
+    /** Returns the leases of the offsets in [first, end). */
     public NavigableMap<Long, Lease> leases(long first, long end) {
         return Collections.unmodifiableNavigableMap(leases.subMap(first, true, end, false));
     }
@@ -99,7 +97,10 @@ public final class QueueProgress {
         return pullOffset == UNOPENED ? OptionalLong.empty() : OptionalLong.of(pullOffset);
     }
 
-    /** Where a consumer that pulls goes on, after others that acknowledged or pulled; empty before the first one. */
+    /**
+     * Returns the offset at which a pull consumer resumes, considering both acknowledgements and committed offsets;
+     * empty if the group has never read this queue.
+     */
     public OptionalLong reached() {
         return opened || pullOffset != UNOPENED
                 ? OptionalLong.of(Math.max(firstUnread(), pullOffset))
@@ -114,7 +115,7 @@ public final class QueueProgress {
         return !opened || (leases.isEmpty() && pullOffset > base());
     }
 
-    /** Everything below is acknowledged or skipped, or committed by a consumer that pulls. */
+    /** Returns the offset below which every message is acknowledged, skipped, or committed by a pull consumer. */
     long firstUnread() {
         if (followsCommits()) {
             return Math.max(base(), pullOffset);
@@ -126,9 +127,7 @@ public final class QueueProgress {
         return first;
     }
 
-    /**
-     * Whether anything is known of messages from the offset on: without that, they would come as if for the first time.
-     */
+    /** Returns whether any message at or above the offset was delivered, acknowledged or committed. */
     boolean knowsAnyFrom(long first) {
         return firstUnread() > first
                 || acked.count(first, Long.MAX_VALUE) > 0
@@ -136,10 +135,10 @@ public final class QueueProgress {
     }
 
     /**
-     * How many offsets from first to end - 1 were not read: neither acknowledged nor leased.
+     * Returns how many offsets in [first, end) are neither acknowledged nor under an unexpired lease.
      *
-     * @param first at least {@link #firstUnread}
-     * @param nowMillis leases that ended until now are over
+     * @param first an offset of at least {@link #firstUnread}
+     * @param nowMillis the time against which lease expiry is checked
      */
     long unread(long first, long end, long nowMillis) {
         if (first >= end) {
@@ -151,7 +150,7 @@ public final class QueueProgress {
         return end - first - acked.count(first, end) - held;
     }
 
-    /** The lowest untouched offset at or above the given one. */
+    /** Returns the lowest offset at or above the given one that is neither acknowledged nor leased. */
     public long nextUntouched(long from) {
         long offset = Math.max(from, next);
         while (true) {
@@ -226,7 +225,7 @@ public final class QueueProgress {
         leases.put(offset, lease);
     }
 
-    /** After chunks and leases are back. */
+    /** Recomputes {@code next} after all chunks and leases were loaded from the store. */
     void restored() {
         next = nextUntouched(acked.base());
     }

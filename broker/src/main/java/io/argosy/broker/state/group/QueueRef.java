@@ -1,4 +1,4 @@
 package io.argosy.broker.state.group;
 
-/** One queue as one group sees it: what progress belongs to. */
+/** Identifies a consumer group and a queue, the pair for which progress is tracked. */
 public record QueueRef(String group, int topicId, int queueId) {}

@@ -8,25 +8,28 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * How far a consumer group is in a topic, over all queues that it has progress in.
+ * A consumer group's progress in a topic, summed over all queues in which it has progress.
  *
- * @param lag messages that it has not acknowledged and can still read
- * @param oldestMillis when the oldest of them was stored; empty if there is none
- * @param inFlight handed out and not acknowledged
- * @param done acknowledged, passed over, or deleted unread: with the lag, all that was ever written
- * @param deletedUnread as in {@link QueueView}
+ * @param lag the number of retained messages that the group has not acknowledged
+ * @param oldestMillis the store time of the oldest such message; empty if there is none
+ * @param inFlight the number of messages delivered and not acknowledged
+ * @param done the number of messages acknowledged, skipped or deleted unread; {@code done + lag} is the total ever
+ *     written
+ * @param deletedUnread the number of messages deleted before the group read them; see {@link QueueView}
  */
 public record TopicProgress(
         int topicId, long lag, OptionalLong oldestMillis, long inFlight, long done, long deletedUnread) {
 
-    /** When messages were stored. */
+    /** Looks up the time at which a message was stored. */
     @FunctionalInterface
     public interface StoreTimes {
-        /** Entry time in milliseconds of the first message at or after the offset; empty if there is none. */
+        /**
+         * Returns the entry time in milliseconds of the first message at or after the offset; empty if there is none.
+         */
         OptionalLong millisAt(int topicId, int queueId, long queueOffset);
     }
 
-    /** By topic, those with the lowest ids first. */
+    /** Sums the queues by topic, and returns the totals sorted by topic id. */
     public static List<TopicProgress> of(List<QueueView> queues, StoreTimes times) {
         Map<Integer, List<QueueView>> byTopic =
                 queues.stream().collect(Collectors.groupingBy(QueueView::topicId, TreeMap::new, Collectors.toList()));
@@ -53,7 +56,7 @@ public record TopicProgress(
         return new TopicProgress(topicId, lag, oldestMillis, inFlight, done, deletedUnread);
     }
 
-    /** Of those that are known. */
+    /** Returns the earlier of two optional times; empty only if both are empty. */
     public static OptionalLong earlier(OptionalLong one, OptionalLong other) {
         if (one.isEmpty() || other.isEmpty()) {
             return one.isEmpty() ? other : one;

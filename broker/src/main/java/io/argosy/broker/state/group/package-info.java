@@ -1,9 +1,10 @@
 /**
- * Consumer groups as the log describes them: {@link io.argosy.broker.state.group.AppliedProgress} holds what each group has
- * received and acknowledged, {@link io.argosy.broker.state.group.ProgressStore} its stored form. Equal on every replica,
- * written by the applier thread. What a leader decides ahead of the log is in {@code io.argosy.broker.leader.consume}.
+ * The replicated state of consumer groups. {@link io.argosy.broker.state.group.AppliedProgress} tracks what each group
+ * has received and acknowledged, and {@link io.argosy.broker.state.group.ProgressStore} persists it. The state is the
+ * same on every replica, and only the applier thread writes it. The leader's decisions that are not yet replicated are
+ * in {@code io.argosy.broker.leader.consume}.
  *
- * <p>CONSUME, changes of progress ({@link io.argosy.broker.state.group.ConsumeCommand}), is laid out in that class.
+ * <p>{@link io.argosy.broker.state.group.ConsumeCommand} specifies the layout of the CONSUME command.
  */
 @NullMarked
 package io.argosy.broker.state.group;

@@ -12,18 +12,19 @@ import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 
 /**
- * Stored bytes to delivered bytes. What only the broker knows goes to the end of the one system_properties field, of
- * which only the length prefix changes; everything else is copied as it is. A second system_properties field would be
- * simpler and wrong: parsers of some clients replace a sub-message that comes twice instead of merging it, and would
- * lose tag, keys and id. A second topic is right, and is there if the message was sent under another name than it is
- * read.
+ * Converts a stored message into the bytes delivered to a consumer. Thread-safe.
  *
- * <p>Values are written even if they are zero: the last one counts, so a value that a client sent by mistake must be
- * overwritten. Thread-safe.
+ * <p>Broker-assigned fields are appended to the existing system_properties field, whose length prefix is adjusted;
+ * everything else is copied unchanged. A second system_properties field would be simpler but wrong: some clients'
+ * parsers replace a repeated sub-message instead of merging it, and would lose the tag, keys and id. A second topic
+ * field is safe, and is added if the consumer uses another topic name than the producer did.
+ *
+ * <p>Zero values are written explicitly. The last occurrence of a field wins, so this overwrites any value that a
+ * client sent by mistake.
  */
 public final class DeliveryEncoder {
 
-    /** The field that carries a message in ReceiveMessageResponse and in PullMessageResponse alike. */
+    /** The number of the message field in both ReceiveMessageResponse and PullMessageResponse. */
     private static final int RESPONSE_MESSAGE = 2;
 
     private static final int TOPIC = 1;
@@ -47,33 +48,34 @@ public final class DeliveryEncoder {
     private static final byte[] NONE = {};
     private static final byte[] HEX = "0123456789ABCDEF".getBytes(StandardCharsets.US_ASCII);
 
-    /** More than all fields but the texts can take. */
+    /** An upper bound of the encoded size of all added fields except strings. */
     private static final int FIXED_BYTES_MAX = 256;
 
     private final String storeHost;
     private final ThreadLocal<MessageDigest> md5 = ThreadLocal.withInitial(DeliveryEncoder::newMd5);
 
-    /** @param storeHost what consumers see as the host that stored the message; equal on all replicas by choice */
+    /** @param storeHost the store host reported to consumers, which is deliberately the same on all replicas */
     public DeliveryEncoder(String storeHost) {
         this.storeHost = storeHost;
     }
 
-    /** The name of the broker group. */
+    /** Returns the store host reported to consumers, which is the name of the broker group. */
     public String storeHost() {
         return storeHost;
     }
 
     /**
-     * @param stored position to limit is one message that passed a {@link MessageScan} when it was sent
-     * @return an apache.rocketmq.v2.Message
+     * Encodes a stored message for delivery, as a serialized apache.rocketmq.v2.Message.
+     *
+     * @param stored one message, from position to limit, that {@link MessageScan} validated when it was sent
      */
     public ByteString message(ByteBuffer stored, DeliveryFacts facts) {
         return encode(stored, facts, false);
     }
 
     /**
-     * As {@link #message}, wrapped as the message of a ReceiveMessageResponse or of a PullMessageResponse: both have it
-     * in field 2.
+     * Encodes a message as {@link #message} does, and wraps it as field 2 of a ReceiveMessageResponse or
+     * PullMessageResponse.
      */
     public ByteString response(ByteBuffer stored, DeliveryFacts facts) {
         return encode(stored, facts, true);
@@ -87,7 +89,7 @@ public final class DeliveryEncoder {
         try {
             return splice(stored, scan, facts, wrapped);
         } catch (IOException e) {
-            throw new UncheckedIOException(e); // arrays of our own size: cannot happen
+            throw new UncheckedIOException(e); // unreachable: the arrays are large enough
         }
     }
 
@@ -188,7 +190,7 @@ public final class DeliveryEncoder {
         writeSecondsNanos(out, field, Math.floorDiv(millis, 1000L), Math.floorMod(millis, 1000) * 1_000_000);
     }
 
-    /** Timestamp and Duration have the same bytes. */
+    /** Writes a protobuf Timestamp or Duration, which have the same encoding. */
     private static void writeSecondsNanos(CodedOutputStream out, int field, long seconds, int nanos)
             throws IOException {
         out.writeTag(field, LENGTH_DELIMITED);

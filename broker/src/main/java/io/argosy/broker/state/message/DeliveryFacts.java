@@ -4,13 +4,13 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What only the broker knows about a message it delivers.
+ * The broker-assigned fields that are added to a message on delivery.
  *
- * @param topic as the consumer calls it, which may be in another namespace than the producer; empty: as the producer
- *     does
- * @param storeTimestampMillis entry time of the entry that holds the message
+ * @param topic the topic name that the consumer uses, which may be in another namespace than the producer's; empty
+ *     keeps the producer's name
+ * @param storeTimestampMillis the entry time of the log entry that holds the message
  * @param receiptHandle absent when the message is pulled by offset
- * @param deliveryAttempt 1 for the first
+ * @param deliveryAttempt the attempt number, starting at 1
  * @param invisibleDuration absent when the message is pulled by offset
  */
 public record DeliveryFacts(
@@ -22,7 +22,7 @@ public record DeliveryFacts(
         int deliveryAttempt,
         Optional<Duration> invisibleDuration) {
 
-    /** Of a message pulled by offset. */
+    /** Returns the delivery fields of a message that is pulled by offset. */
     public static DeliveryFacts pulled(String topic, int queueId, long queueOffset, long storeTimestampMillis) {
         return new DeliveryFacts(
                 topic, queueId, queueOffset, storeTimestampMillis, Optional.empty(), 1, Optional.empty());

@@ -10,21 +10,21 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Messages of a compact batch as the apache.rocketmq.v2.Message bytes that their producer could have sent, for
- * consumers that know nothing of batches. What the batch holds of a message is in protobuf's form already and is
- * copied. Not thread-safe.
+ * Converts the messages of a compact batch into individual serialized apache.rocketmq.v2.Message values, for consumers
+ * that do not support batches. The batch already holds the attributes in protobuf format, so they are copied unchanged.
+ * Not thread-safe.
  */
 public final class Expansion {
 
     private static final int LENGTH_DELIMITED = 2;
 
-    // Message
+    // Field numbers of Message and Resource.
     private static final int TOPIC = 1;
     private static final int SYSTEM_PROPERTIES = 3;
     private static final int BODY = 4;
     private static final int RESOURCE_NAME = 2;
 
-    // SystemProperties
+    // Field numbers of SystemProperties.
     private static final int MESSAGE_ID = 3;
     private static final int BODY_ENCODING = 5;
     private static final int MESSAGE_TYPE = 6;
@@ -34,10 +34,10 @@ public final class Expansion {
     private static final int QUEUE_ID = 13;
     private static final int ENCODING_IDENTITY = 1;
 
-    /** Of topic, id, times and the tags of fields. */
+    /** An upper bound of the bytes that the topic, id, timestamps and protobuf field tags add to each message. */
     private static final int MESSAGE_BYTES_MAX = 512;
 
-    /** Tags and lengths of topic, name, system properties, id and body. */
+    /** The size of the protobuf tags and lengths of the topic, name, system properties, id and body fields. */
     private static final int TAGS_BYTES = 10;
 
     private static final int TIME_BYTES = 12;
@@ -49,10 +49,10 @@ public final class Expansion {
     private final byte[] topic;
     private final boolean delayed;
 
-    /** The system properties that all messages of the batch have but their id. */
+    /** The encoded system properties that all messages of the batch share. */
     private final byte[] common;
 
-    /** @param bodies {@link CompactBatch#openBodies} of the batch */
+    /** @param bodies the uncompressed message bodies, from {@link CompactBatch#openBodies} */
     public Expansion(CompactBatch batch, ByteBuffer bodies, String topic) {
         this.batch = batch;
         this.bytes = batch.bytes();
@@ -63,17 +63,17 @@ public final class Expansion {
         try {
             this.common = common();
         } catch (IOException e) {
-            throw new UncheckedIOException(e); // an array of our own size: cannot happen
+            throw new UncheckedIOException(e); // unreachable: the array is large enough
         }
     }
 
-    /** What all messages of the batch take at most, once they are single ones. */
+    /** Returns an upper bound of the total size of the batch's messages after expansion. */
     public static long bytesMax(CompactBatch batch) {
         long each = (long) MESSAGE_BYTES_MAX + batch.bornHost().getBytes(StandardCharsets.UTF_8).length;
         return batch.metaBytes() + batch.bodiesBytes() + each * batch.count();
     }
 
-    /** About what they take, within a few bytes for each. Costs the same however many they are. */
+    /** Estimates the total size of the expanded messages in constant time, to within a few bytes per message. */
     public long sizeBytes() {
         long each = (long) TAGS_BYTES + topic.length + MessageIds.LENGTH + common.length + (delayed ? TIME_BYTES : 0);
         return batch.metaBytes() + batch.bodiesBytes() + each * batch.count();
@@ -100,13 +100,16 @@ public final class Expansion {
         return batch.hasGroups() ? MessageScan.TYPE_FIFO : MessageScan.TYPE_NORMAL;
     }
 
-    /** One message; ordinals must not go back from call to call. */
+    /** Expands one message. Ordinals must not decrease between calls. */
     public ByteBuffer message(int ordinal) {
         cursor.moveTo(ordinal);
         return message(cursor);
     }
 
-    /** The one that a cursor of the batch is at. This changes nothing here, so threads may share it. */
+    /**
+     * Expands the message at the cursor. This method changes no state, so threads with their own cursors may call it
+     * concurrently.
+     */
     public ByteBuffer message(CompactCursor cursor) {
         int ordinal = cursor.ordinal();
         int topicBytes = CodedOutputStream.computeByteArraySize(RESOURCE_NAME, topic);
@@ -139,7 +142,7 @@ public final class Expansion {
             copy(bodies, cursor.bodyPosition(), cursor.bodyLength(), out);
             out.checkNoSpaceLeft();
         } catch (IOException e) {
-            throw new UncheckedIOException(e); // an array of our own size: cannot happen
+            throw new UncheckedIOException(e); // unreachable: the array has the exact size
         }
         return ByteBuffer.wrap(message);
     }

@@ -7,14 +7,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the bytes of one apache.rocketmq.v2.Message without building it: where the parts lie, and the few values that
- * the broker needs. One object scans many messages, one after the other; not thread-safe. Positions are absolute in the
- * scanned buffer; a position of {@link #ABSENT} means that the field is not there.
+ * Validates a serialized apache.rocketmq.v2.Message and locates its fields, without deserializing it. One instance can
+ * scan many messages in turn; not thread-safe. Positions are absolute in the scanned buffer, and {@link #ABSENT} marks
+ * a missing field.
  *
- * <p>Stricter than a protobuf parser, because what it lets pass is stored verbatim and must be readable by every
- * client: it refuses a second topic, body, system_properties or sub-message in them (parsers disagree between
- * merging and replacing), known fields with another wire type, groups, and strings that are not UTF-8 (a consumer could
- * not parse them, ever).
+ * <p>The scan is stricter than a protobuf parser, because accepted bytes are stored verbatim and every client must be
+ * able to parse them. It rejects a repeated topic, body, system_properties or sub-message of system_properties (some
+ * parsers merge them and others replace them), known fields with the wrong wire type, protobuf groups, and invalid
+ * UTF-8 strings (which no consumer could ever parse).
  */
 public final class MessageScan {
 
@@ -39,7 +39,7 @@ public final class MessageScan {
     private static final int TAG = 1;
     private static final int KEYS = 2;
 
-    /** Field 17 with a length, as its two bytes. */
+    /** The two-byte protobuf tag of message_group (field 17, length-delimited). */
     private static final short MESSAGE_GROUP_TAG = (short) 0x8a01;
 
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
@@ -77,14 +77,19 @@ public final class MessageScan {
     private int queueId;
     private int systemFieldsSeen;
 
-    /** Scans the bytes from position to limit of the buffer, which stay where they are. */
+    /**
+     * Scans the buffer from position to limit without moving its position, and returns whether it holds a valid
+     * message.
+     */
     public boolean scan(ByteBuffer bytes) {
         return scan(bytes, bytes.position(), bytes.remaining());
     }
 
     /**
-     * @param bytes kept until the next scan; must not change meanwhile
-     * @return whether the bytes are a message; if not, {@link #problem()} says why and nothing else may be asked
+     * Scans one message in a range of the buffer.
+     *
+     * @param bytes the buffer, which is referenced until the next scan and must not change meanwhile
+     * @return whether the message is valid; if not, only {@link #problem()} may be called
      */
     public boolean scan(ByteBuffer bytes, int position, int length) {
         in = bytes;
@@ -108,10 +113,10 @@ public final class MessageScan {
     }
 
     /**
-     * Scans what a compact batch says of one message besides its body: entries of user_properties, and the fields tag,
-     * keys and message_group of system_properties; nothing else may be there.
+     * Scans the attributes of one message in a compact batch. Only user_properties entries and the tag, keys and
+     * message_group fields of system_properties are allowed.
      *
-     * @return as {@link #scan(ByteBuffer, int, int)}
+     * @return whether the attributes are valid; if not, only {@link #problem()} may be called
      */
     public boolean scanAttributes(
             ByteBuffer bytes, int propertiesPosition, int propertiesLength, int systemFields, int systemLength) {
@@ -289,7 +294,8 @@ public final class MessageScan {
     }
 
     /**
-     * Digest, Timestamp and Duration: two fields, of which the first {@code varints} are numbers and the others text.
+     * Validates a Digest, Timestamp or Duration. Each has two fields: the first {@code varints} are numbers, and the
+     * rest are strings.
      */
     private void subMessage(int outerTag, int varints) {
         onceInSystem(outerTag);
@@ -328,7 +334,7 @@ public final class MessageScan {
         limit = outer;
     }
 
-    // ---- cursor ----
+    // ---- low-level parsing ----
 
     private void fail(String text) {
         if (problem == null) {
@@ -357,7 +363,7 @@ public final class MessageScan {
         return true;
     }
 
-    /** Enters a length-delimited field: the limit becomes its end. Returns the limit to go back to. */
+    /** Enters a length-delimited field by setting the limit to its end, and returns the previous limit. */
     private int enter() {
         int outer = limit;
         int length = length();
@@ -378,7 +384,7 @@ public final class MessageScan {
 
     private long number(int tag) {
         if ((tag & 7) != VARINT) {
-            // Not expect(): its text would be made for every message.
+            // Avoid expect() here, because it would build the error string for every message.
             fail("wire type " + (tag & 7) + " for field " + (tag >>> 3));
             return 0;
         }
@@ -411,7 +417,7 @@ public final class MessageScan {
         return (int) length;
     }
 
-    /** Checks a text and steps over it; returns its length. */
+    /** Validates and skips a string field, and returns its length. */
     private int string(String field) {
         int length = length();
         if (!Utf8.valid(in, at, length)) {
@@ -440,14 +446,14 @@ public final class MessageScan {
         }
     }
 
-    // ---- what was found ----
+    // ---- results of the last scan ----
 
-    /** Why the last scan failed. */
+    /** Returns why the last scan failed; empty if it succeeded. */
     public String problem() {
         return problem == null ? "" : problem;
     }
 
-    /** The buffer that was scanned. */
+    /** Returns the scanned buffer. */
     public ByteBuffer bytes() {
         return in;
     }
@@ -460,18 +466,18 @@ public final class MessageScan {
         return messageEnd - messagePosition;
     }
 
-    /** Empty if the message names no topic. */
+    /** Returns the topic name; empty if the message has none. */
     public String topic() {
         return topicPosition == ABSENT ? "" : text(topicPosition, topicLength);
     }
 
-    /** Whether the topic's name has exactly these UTF-8 bytes. */
+    /** Returns whether the topic name equals the given UTF-8 bytes. */
     public boolean topicEquals(ByteBuffer other, int position, int length) {
         return topicLength == length
                 && (length == 0 || in.slice(topicPosition, length).mismatch(other.slice(position, length)) == ABSENT);
     }
 
-    /** As {@link #topic}, without a copy; for names of topics, which are ASCII. */
+    /** Returns whether the topic name equals the given ASCII name, without allocating a string. */
     public boolean topicEquals(String name) {
         if (topicLength != name.length()) {
             return false;
@@ -500,27 +506,27 @@ public final class MessageScan {
         return userPropertyCount;
     }
 
-    /** UTF-8 bytes of all keys and values. */
+    /** Returns the total UTF-8 size of all user property keys and values. */
     public int userPropertyBytes() {
         return userPropertyBytes;
     }
 
-    /** Where the one system_properties field begins, its own tag included, or {@link #ABSENT}. */
+    /** Returns the position of the protobuf tag of the system_properties field, or {@link #ABSENT}. */
     public int systemFieldPosition() {
         return systemFieldPosition;
     }
 
-    /** Where the content of system_properties begins. */
+    /** Returns the position of the content of system_properties. */
     public int systemPosition() {
         return systemPosition;
     }
 
-    /** The position after the last byte of system_properties. */
+    /** Returns the position after the last byte of system_properties. */
     public int systemEnd() {
         return systemEnd;
     }
 
-    /** Whether system_properties has the field. */
+    /** Returns whether system_properties contains the field with this number. */
     public boolean hasSystemField(int number) {
         return (systemFieldsSeen & (1 << number)) != 0;
     }
@@ -529,7 +535,7 @@ public final class MessageScan {
         return bodyPosition;
     }
 
-    /** 0 if there is no body. */
+    /** Returns the body size in bytes; 0 if there is no body. */
     public int bodyLength() {
         return bodyLength;
     }
@@ -542,12 +548,12 @@ public final class MessageScan {
         return tagLength;
     }
 
-    /** {@link BytesHash#ofTag} of the tag, 0 without one. */
+    /** Returns the {@link BytesHash#ofTag} of the tag, or 0 if there is no tag. */
     public int tagHash() {
         return tagLength == 0 ? 0 : BytesHash.ofTag(in, tagPosition, tagLength);
     }
 
-    /** As {@link SystemFields#groupHashOf}. */
+    /** Returns the hash of the message group, or 0 if there is none, like {@link SystemFields#groupHashOf}. */
     public int groupHash() {
         return groupLength == 0 ? 0 : BytesHash.ofTag(in, groupPosition, groupLength);
     }
@@ -556,7 +562,7 @@ public final class MessageScan {
         return keyCount;
     }
 
-    /** UTF-8 bytes of all message keys. */
+    /** Returns the total UTF-8 size of all message keys. */
     public int keyBytes() {
         return keyBytes;
     }
@@ -581,17 +587,20 @@ public final class MessageScan {
         return optionalText(liteTopicPosition, liteTopicLength);
     }
 
-    /** A number of apache.rocketmq.v2.Encoding, 0 if not said. */
+    /** Returns the apache.rocketmq.v2.Encoding number of the body; 0 if unspecified. */
     public int bodyEncoding() {
         return bodyEncoding;
     }
 
-    /** As the client declared it; a number of apache.rocketmq.v2.MessageType, 0 if not said. */
+    /** Returns the apache.rocketmq.v2.MessageType number that the client declared; 0 if unspecified. */
     public int messageType() {
         return messageType;
     }
 
-    /** The type that follows from the other fields; nothing in them tells a transaction from a normal message. */
+    /**
+     * Infers the message type from the other fields. A transactional message cannot be distinguished from a normal one
+     * this way.
+     */
     public int derivedType() {
         if (hasDeliveryTimestamp()) {
             return TYPE_DELAY;
@@ -617,12 +626,12 @@ public final class MessageScan {
         return hasSystemField(22);
     }
 
-    /** The queue the client asked for, or {@link #ABSENT}; may lie out of range. */
+    /** Returns the queue id that the client requested, which may be out of range, or {@link #ABSENT}. */
     public int queueId() {
         return queueId;
     }
 
-    /** Keys and values of user_properties, in the order of the bytes; a key may come twice, the last one counts. */
+    /** Visits the user properties in wire order. A key may occur twice, in which case the last value applies. */
     public void userProperties(PairVisitor visitor) {
         Walk walk = new Walk(in, messagePosition, messageEnd);
         while (walk.next()) {
@@ -649,7 +658,7 @@ public final class MessageScan {
         }
     }
 
-    /** The message keys, in order. */
+    /** Visits the message keys in order. */
     public void keys(RangeVisitor visitor) {
         if (systemPosition == ABSENT) {
             return;
@@ -662,13 +671,13 @@ public final class MessageScan {
         }
     }
 
-    /** Sees a range of bytes; returns whether to go on. */
+    /** Visits a byte range, and returns whether to continue. */
     @FunctionalInterface
     public interface RangeVisitor {
         boolean visit(ByteBuffer bytes, int position, int length);
     }
 
-    /** Sees two ranges of bytes; returns whether to go on. */
+    /** Visits the byte ranges of a key and its value, and returns whether to continue. */
     @FunctionalInterface
     public interface PairVisitor {
         boolean visit(ByteBuffer bytes, int keyPosition, int keyLength, int valuePosition, int valueLength);

@@ -5,15 +5,15 @@ import io.argosy.wire.batch.BytesHash;
 import java.nio.ByteBuffer;
 
 /**
- * Reads single system properties of messages that passed a {@link MessageScan} once: nothing is checked again, so it is
- * cheap.
+ * Reads individual system properties from a serialized message that {@link MessageScan} has already validated. Reads
+ * are cheap because nothing is validated again.
  */
 public final class SystemFields {
 
-    /** Of a message without the field. */
+    /** The result for a message that lacks the field. */
     public static final int ABSENT = MessageScan.ABSENT;
 
-    /** Numbers of fields in apache.rocketmq.v2.SystemProperties. */
+    /** Field numbers in apache.rocketmq.v2.SystemProperties. */
     public static final int KEYS = 2;
 
     public static final int MESSAGE_ID = 3;
@@ -24,7 +24,7 @@ public final class SystemFields {
 
     private SystemFields() {}
 
-    /** Stands before the system properties; ends at once if there are none. */
+    /** Returns a cursor over the message's system properties, which is empty if there are none. */
     private static Walk system(ByteBuffer message, int position, int length) {
         Walk walk = new Walk(message, position, position + length);
         while (walk.next()) {
@@ -35,9 +35,7 @@ public final class SystemFields {
         return new Walk(message, position, position);
     }
 
-    /**
-     * The position and length of message_id, packed as {@code position << 32 | length}; {@link #ABSENT} if it has none.
-     */
+    /** Returns the position and length of message_id, packed as {@code position << 32 | length}, or {@link #ABSENT}. */
     public static long messageIdOf(ByteBuffer message, int position, int length) {
         Walk system = system(message, position, length);
         long found = ABSENT;
@@ -49,12 +47,12 @@ public final class SystemFields {
         return found;
     }
 
-    /** Shows the visitor all texts of the field, in order, until it has seen enough. */
+    /** Visits each value of a string field of the system properties in order, until the visitor returns false. */
     public static void texts(ByteBuffer message, int position, int length, int field, RangeVisitor visitor) {
         texts(system(message, position, length), message, field, visitor);
     }
 
-    /** The same of system properties that stand alone, as a compact batch has them. */
+    /** Visits values as {@link #texts} does, but in bare system properties, as a compact batch stores them. */
     public static void textsOf(ByteBuffer system, int position, int length, int field, RangeVisitor visitor) {
         texts(new Walk(system, position, position + length), system, field, visitor);
     }
@@ -68,7 +66,7 @@ public final class SystemFields {
         }
     }
 
-    /** The message group, as {@link BytesHash#ofTag} of its text; 0 if it has none. */
+    /** Returns the {@link BytesHash#ofTag} of the message group, or 0 if there is none. */
     public static int groupHashOf(ByteBuffer message, int position, int length) {
         Walk system = system(message, position, length);
         int hash = 0;
@@ -80,7 +78,7 @@ public final class SystemFields {
         return hash;
     }
 
-    /** The delivery time in milliseconds since 1970, 0 if it has none; a broken one saturates. */
+    /** Returns the delivery time in epoch milliseconds, or 0 if there is none. An out-of-range time is clamped. */
     public static long deliveryMillisOf(ByteBuffer message, int position, int length) {
         Walk system = system(message, position, length);
         while (system.next()) {
@@ -98,7 +96,7 @@ public final class SystemFields {
             seconds = timestamp.field == 1 ? timestamp.number : seconds;
             nanos = timestamp.field == 2 ? timestamp.number : nanos;
         }
-        // A time before 1970 is as good as now.
+        // Clamp times before 1970 to 1, which is in the past and so means immediate delivery.
         return Math.max(1, Math.min(seconds, Long.MAX_VALUE / 2000) * 1000 + nanos / 1_000_000);
     }
 }

@@ -2,12 +2,14 @@ package io.argosy.broker.state.message;
 
 import java.nio.ByteBuffer;
 
-/** Checks of UTF-8 bytes without decoding them. */
+/** Validates UTF-8 bytes without decoding them. */
 final class Utf8 {
 
     private Utf8() {}
 
-    /** Whether the range is well-formed by table 3-7 of the Unicode standard; that is what protobuf parsers ask for. */
+    /**
+     * Returns whether the range is well-formed UTF-8 by table 3-7 of the Unicode standard, as protobuf parsers require.
+     */
     static boolean valid(ByteBuffer bytes, int position, int length) {
         int end = position + length;
         int at = position;

@@ -2,10 +2,10 @@ package io.argosy.broker.state.message;
 
 import java.nio.ByteBuffer;
 
-/** Steps over the fields of bytes that are known to be well-formed. */
+/** A cursor over the fields of a protobuf message that is known to be well-formed. */
 final class Walk {
 
-    /** Wire types of protobuf. */
+    /** The protobuf wire types. */
     static final int VARINT = 0;
 
     static final int FIXED64 = 1;
@@ -18,7 +18,7 @@ final class Walk {
     int field;
     int valuePosition;
     int valueEnd;
-    /** Of a varint. */
+    /** The value of the current field, if it is a varint. */
     long number;
 
     Walk(ByteBuffer in, int position, int end) {

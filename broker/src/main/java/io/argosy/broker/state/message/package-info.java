@@ -1,7 +1,8 @@
 /**
- * The client's message bytes: {@link io.argosy.broker.state.message.MessageScan} reads them without building an object,
- * {@link io.argosy.broker.state.message.DeliveryEncoder} adds what only the broker knows on delivery. Knows protobuf's wire
- * format and the field numbers of apache.rocketmq.v2.Message; knows nothing of topics, queues or the log.
+ * Operations on serialized client messages. {@link io.argosy.broker.state.message.MessageScan} validates and reads a
+ * message without deserializing it, and {@link io.argosy.broker.state.message.DeliveryEncoder} adds the broker-assigned
+ * fields on delivery. The package depends on the protobuf wire format and the field numbers of
+ * apache.rocketmq.v2.Message, but not on topics, queues or the log.
  */
 @NullMarked
 package io.argosy.broker.state.message;

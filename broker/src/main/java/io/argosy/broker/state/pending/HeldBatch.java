@@ -8,10 +8,13 @@ import io.argosy.wire.batch.CompactBatch;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** The messages that one entry of the log brings to wait, all for one queue. A view of its payload; immutable. */
+/**
+ * The delayed or half messages of one log entry, all for the same queue. An instance is an immutable view of the
+ * entry's payload.
+ */
 public interface HeldBatch {
 
-    /** @throws IllegalArgumentException if the payload brings no messages that wait */
+    /** @throws IllegalArgumentException if the payload is not a HOLD or HOLD_COMPACT command */
     static HeldBatch of(ByteBuffer payload) {
         return Command.kindOf(payload) == Command.Kind.HOLD_COMPACT
                 ? of(HoldCompact.decode(payload))
@@ -30,34 +33,34 @@ public interface HeldBatch {
 
     int queueId();
 
-    /** Who sent them; empty if that is not known. */
+    /** Returns the user who sent the messages; empty if unknown. */
     String user();
 
-    /** 1 to 65535. */
+    /** Returns the number of messages, from 1 to 65535. */
     int count();
 
-    /** Of all messages together, as the entry has them. */
+    /** Returns the total size of the messages as encoded in the log entry. */
     int sizeBytes();
 
-    /** About what they take as single messages, as the state would have them. */
+    /** Returns the approximate total size of the messages if they were stored individually in the state store. */
     default int singlesBytes() {
         return sizeBytes();
     }
 
     Until until(int ordinal);
 
-    /** As the queue index has it. */
+    /** Returns the hash of a message's tag, as stored in the queue index. */
     int tagHash(int ordinal);
 
-    /** The bytes of an apache.rocketmq.v2.Message; may be a view of the payload. */
+    /** Returns one serialized apache.rocketmq.v2.Message, which may be a view of the payload. */
     ByteBuffer message(int ordinal);
 
-    /** The command that brought them; empty if they came singly. */
+    /** Returns the HOLD_COMPACT command of the entry; empty if the messages were sent individually. */
     default Optional<HoldCompact> compactCommand() {
         return Optional.empty();
     }
 
-    /** The batch that they came in; empty if they came singly. */
+    /** Returns the compact batch of the entry; empty if the messages were sent individually. */
     default Optional<CompactBatch> compact() {
         return compactCommand().map(HoldCompact::batch);
     }

@@ -9,17 +9,17 @@ import io.argosy.wire.batch.CompactCursor;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** The messages of a HOLD_COMPACT entry. Each is made a single one when it is asked for. */
+/** The pending messages of a HOLD_COMPACT entry. Each message is expanded from the compact batch on demand. */
 final class HeldCompact implements HeldBatch {
 
-    /** Transactions end in any order, and a cursor only moves forwards: there is one at every so many messages. */
+    /** The number of messages between saved cursors. Transactions end in any order, but a cursor only moves forward. */
     private static final int STRIDE = 32;
 
     private final HoldCompact hold;
     private final CompactBatch batch;
     private final Expansion messages;
 
-    /** Only their copies move. */
+    /** The saved cursors, one per {@link #STRIDE} messages. Callers advance only copies of them. */
     private final CompactCursor[] cursors;
 
     HeldCompact(HoldCompact hold) {

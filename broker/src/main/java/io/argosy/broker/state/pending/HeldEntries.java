@@ -11,21 +11,28 @@ import java.util.OptionalLong;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 
-/** The rows of entries whose messages wait in the log. Each is written once in a run, however often it changes. */
+/**
+ * Stores one row for each log entry that holds pending messages. A row is written once per apply batch, however often
+ * it changes.
+ */
 final class HeldEntries {
 
     private static final long RECENT_BYTES_MAX = 4 << 20;
 
-    /** Of heap, for each row in memory, beside its bytes. */
+    /** The estimated heap overhead of each cached row. */
     private static final int ROW_OVERHEAD_BYTES = 200;
 
-    /** The leader finds out by itself what is to be forgotten later than this. */
+    /** The leader is notified only of outcome records that expire within this time. It finds later ones by itself. */
     private static final long SOON_MILLIS = 60_000;
 
-    /** @param after empty once it is forgotten */
+    /**
+     * The state of a row before and after the current apply batch.
+     *
+     * @param after empty if the row is deleted
+     */
     private record Change(Optional<HeldEntry> before, Optional<HeldEntry> after) {
 
-        /** A row that has nothing to say is not stored. */
+        /** Returns the row to store; empty if it has neither pending messages nor outcome records. */
         Optional<HeldEntry> stored() {
             return after.filter(row -> !row.isOver(0));
         }
@@ -33,11 +40,11 @@ final class HeldEntries {
 
     private final StateStore store;
 
-    /** Never other than in the store: filled by the applier alone, which takes a row out before it writes it. */
+    /** A cache that always matches the store: only the applier fills it, and it evicts a row before writing it. */
     private final RecentlyUsed<HeldEntry> recent =
             new RecentlyUsed<>(RECENT_BYTES_MAX, row -> row.encode().length + ROW_OVERHEAD_BYTES);
 
-    /** Of the current run, by log index. */
+    /** The changes of the current apply batch, by log index. */
     private final Map<Long, Change> changes = new HashMap<>();
 
     HeldEntries(StateStore store) {
@@ -52,7 +59,7 @@ final class HeldEntries {
                         store.get(Family.META, Keys.ofEntry(logIndex)).map(value -> HeldEntry.decode(logIndex, value)));
     }
 
-    /** Visits the rows of entries in [from, to), ascending, until the visitor returns false. */
+    /** Visits the rows with log indexes in [fromIndex, toIndex) in ascending order, until the visitor returns false. */
     void scan(long fromIndex, long toIndex, Predicate<HeldEntry> visitor) {
         store.scan(
                 Family.META,
@@ -61,7 +68,7 @@ final class HeldEntries {
                 (key, value) -> visitor.test(HeldEntry.decode(Keys.numberOf(key), value)));
     }
 
-    /** The same for all, from the newest to the oldest. */
+    /** Visits all rows from newest to oldest, until the visitor returns false. */
     void scanBackwards(Predicate<HeldEntry> visitor) {
         store.scanBackwards(
                 Family.META,
@@ -72,7 +79,7 @@ final class HeldEntries {
 
     // ---- applier thread ----
 
-    /** With what the run has changed so far. */
+    /** Returns an entry's row, including the changes of the current apply batch. */
     Optional<HeldEntry> current(long logIndex) {
         Change change = changes.get(logIndex);
         return change == null ? find(logIndex) : change.after;
@@ -82,7 +89,7 @@ final class HeldEntries {
         changes.put(row.logIndex(), new Change(Optional.empty(), Optional.of(row)));
     }
 
-    /** A row that exists, to be changed. */
+    /** Returns a mutable copy of an existing row, which is written with the current apply batch. */
     HeldEntry change(long logIndex) {
         return changeOf(logIndex).after.orElseThrow();
     }
@@ -103,8 +110,8 @@ final class HeldEntries {
     }
 
     /**
-     * The first entry in [from, to) of which a message still waits in the log, with what the run has changed. Reads no
-     * rows: there may be millions that only remember ends.
+     * Returns the first log index in [fromIndex, toIndex) that still holds a pending message, including the changes of
+     * the current apply batch. It scans marker keys, because millions of rows may hold only outcome records.
      */
     OptionalLong firstWaiting(long fromIndex, long toIndex) {
         long[] first = {toIndex};
@@ -124,10 +131,10 @@ final class HeldEntries {
     }
 
     /**
-     * Writes what the run changed.
+     * Writes the changes of the current apply batch.
      *
-     * @param nowMillis entry time of the last change
-     * @param timed gets the times in the index of which the leader must be told
+     * @param nowMillis the entry time of the last change
+     * @param timed receives the indexed times that the leader must be notified of
      */
     void index(StateStore.Batch batch, long nowMillis, LongConsumer timed) {
         changes.forEach((logIndex, change) -> {
@@ -149,7 +156,8 @@ final class HeldEntries {
             }
             HeldEntry row = after.get();
             batch.put(Family.META, Keys.ofEntry(logIndex), row.encode());
-            // With the row, so that a scan sees one state: else it could miss messages that get rows of their own.
+            // The index holds a copy of the row, so that a scan sees one consistent state. Otherwise it could miss
+            // messages that are moving to their own rows.
             batch.put(Family.META, key.orElseThrow(), row.encode());
             if (!row.hasOpenTransactions() && (row.waiting() > 0 || row.isOver(nowMillis + SOON_MILLIS))) {
                 timed.accept(row.nextMillis());
@@ -165,13 +173,13 @@ final class HeldEntries {
         return !changes.isEmpty();
     }
 
-    /** The store has what the run changed. */
+    /** Caches the changed rows, once the apply batch is in the store. */
     void visible() {
         changes.forEach((logIndex, change) -> change.stored().ifPresent(row -> recent.keep(logIndex, row)));
         changes.clear();
     }
 
-    /** The store was replaced. */
+    /** Discards all cached state, after the store was restored from a snapshot. */
     void reload() {
         changes.clear();
         recent.clear();

@@ -13,14 +13,15 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * The row of an entry whose messages wait in the log: which of them still do, and how the others ended. A view of the
- * stored bytes; layout: see the package. Only the applier changes one, and only a {@link #copy} that no reader has yet.
+ * The stored row for a log entry with pending messages: which messages are still pending, and the outcomes of the
+ * others. An instance is a view of the stored bytes, whose layout the package documentation specifies. Only the applier
+ * modifies a row, and only a {@link #copy} that readers cannot see yet.
  */
 final class HeldEntry {
 
     /**
-     * The times of an entry's messages lie closer together. Else the leader would read a large entry again for each
-     * single message.
+     * Delayed messages share a row only if their delivery times differ by less than this. Otherwise the leader would
+     * reread a large log entry for each message.
      */
     static final int SPREAD_MILLIS = 1000;
 
@@ -37,11 +38,11 @@ final class HeldEntry {
     private static final int USER_LENGTH = 34;
     private static final int FATES = 36;
 
-    // What became of a message. Codes are stored.
+    // The status of each message in the row. The codes are persisted.
     private static final byte WAITS = 0;
     private static final byte WITHDRAWN = 1;
     private static final byte COMMITTED = 2;
-    /** It was delivered at its time, or has a row of its own now. */
+    /** The message was enqueued at its delivery time, or moved to its own row. */
     private static final byte LEFT = 3;
 
     private final long logIndex;
@@ -55,7 +56,10 @@ final class HeldEntry {
         this.user = new String(value, value.length - userLength, userLength, StandardCharsets.UTF_8);
     }
 
-    /** With all messages waiting; empty unless all are half messages, or all are due at about the same time. */
+    /**
+     * Creates a row with all messages pending. Returns empty unless all are half messages, or all are due within
+     * {@link #SPREAD_MILLIS} of each other.
+     */
     static Optional<HeldEntry> of(long logIndex, HeldBatch batch, long entryTimeMillis) {
         int count = batch.count();
         LongSummaryStatistics times = new LongSummaryStatistics();
@@ -97,7 +101,7 @@ final class HeldEntry {
         return new HeldEntry(logIndex, value);
     }
 
-    /** Not to be changed. */
+    /** Returns the backing array, which the caller must not modify. */
     byte[] encode() {
         return row.array();
     }
@@ -114,12 +118,14 @@ final class HeldEntry {
         return row.getShort(COUNT) & 0xffff;
     }
 
-    /** How many still wait in the log. */
+    /** Returns how many messages are still pending in the log entry. */
     int waiting() {
         return row.getShort(WAITING) & 0xffff;
     }
 
-    /** Their share of the entry's bytes: the row does not know the size of each. */
+    /**
+     * Estimates the size of the pending messages as their share of the entry, because the row has no per-message sizes.
+     */
     long waitingBytes() {
         return (long) row.getInt(SIZE) * waiting() / count();
     }
@@ -128,12 +134,12 @@ final class HeldEntry {
         return isOfHalves() && waiting() > 0;
     }
 
-    /** Nothing waits, and no end is remembered beyond that time. */
+    /** Returns whether the row can be deleted: no message is pending, and all outcome records have expired. */
     boolean isOver(long nowMillis) {
         return waiting() == 0 && nowMillis >= row.getLong(REMEMBERED);
     }
 
-    /** Without its bytes; empty if the row knows nothing of it. */
+    /** Returns a message without its bytes; empty if this row does not track it. */
     Optional<WaitingMessage> find(int ordinal) {
         if (ordinal >= count() || fate(ordinal) == LEFT) {
             return Optional.empty();
@@ -154,13 +160,15 @@ final class HeldEntry {
                 WaitingMessage.NO_BYTES));
     }
 
-    /** A message that waited has ended so; the row stays at least as long as that must be remembered. */
+    /**
+     * Records that a pending message was committed or canceled, and keeps the row until that outcome record expires.
+     */
     void end(WaitingMessage ended) {
         settle(ended.ordinal(), ended.state() == State.COMMITTED ? COMMITTED : WITHDRAWN);
         row.putLong(REMEMBERED, Math.max(row.getLong(REMEMBERED), ended.forgetMillis()));
     }
 
-    /** A message that waited is no matter of this row any more. */
+    /** Stops tracking a pending message, because it was enqueued or moved to its own row. */
     void leave(int ordinal) {
         settle(ordinal, LEFT);
     }
@@ -169,7 +177,7 @@ final class HeldEntry {
         row.put(FATES + ordinal, fate).putShort(WAITING, (short) (waiting() - 1));
     }
 
-    /** The time of the first of {@link #dues}. */
+    /** Returns the earliest time that {@link #dues} yields. */
     long nextMillis() {
         if (waiting() == 0) {
             return row.getLong(REMEMBERED);
@@ -181,7 +189,10 @@ final class HeldEntry {
         return row.getLong(TIME) + earliest;
     }
 
-    /** Ascending: the messages that wait. If there are none, one that has ended stands for the row to be forgotten. */
+    /**
+     * Returns the due times of the pending messages in ascending order. If none is pending, returns the row's expiry
+     * time with the ticket of one completed message.
+     */
     Iterator<Due> dues() {
         if (waiting() == 0) {
             int ended = IntStream.range(0, count())
@@ -191,7 +202,7 @@ final class HeldEntry {
             return List.of(new Due(nextMillis(), WaitingMessage.ticket(logIndex, ended)))
                     .iterator();
         }
-        // A scan may have many entries open at once: four bytes for each message, and an object only when it is asked.
+        // A scan may iterate over many entries at once, so pack each message into an int and create objects lazily.
         int[] order = new int[waiting()];
         for (int i = 0, found = 0; found < order.length; i++) {
             if (fate(i) == WAITS) {
@@ -223,7 +234,7 @@ final class HeldEntry {
         return row.get(FATES + ordinal);
     }
 
-    /** Than the time of the row. */
+    /** Returns a message's delivery time relative to the row's base time. */
     private int laterMillis(int ordinal) {
         return isOfHalves() ? 0 : row.getShort(FATES + count() + 2 * ordinal);
     }

@@ -5,13 +5,13 @@ import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.Until;
 import java.nio.ByteBuffer;
 
-/** The messages of a HOLD entry. */
+/** The pending messages of a HOLD entry, which stores each message individually. */
 final class HeldSingles implements HeldBatch {
 
     private final Hold hold;
     private final PublishBatch batch;
     private final ByteBuffer payload;
-    /** Where each message begins, and where the last one ends. */
+    /** The start position of each message, followed by the end position of the last one. */
     private final int[] positions;
 
     HeldSingles(Hold hold) {

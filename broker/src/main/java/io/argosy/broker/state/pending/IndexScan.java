@@ -10,8 +10,8 @@ import java.util.PriorityQueue;
 import java.util.function.Predicate;
 
 /**
- * One walk through an index, message by message. An entry stands there once, at the time of its next message, so its
- * later ones are merged with what follows.
+ * Scans a time index of pending messages in time order. A log entry appears in the index only once, at the time of its
+ * next message, so the scan merges the entry's later messages with the following keys.
  */
 final class IndexScan {
 
@@ -27,7 +27,7 @@ final class IndexScan {
         this.visitor = visitor;
     }
 
-    /** As {@link WaitingMessages#scan(Due, long, Predicate)}. */
+    /** Scans the given index as {@link WaitingMessages#scan(Due, long, Predicate)} describes. */
     static void run(StateStore store, byte index, Due from, long toMillis, Predicate<Due> visitor) {
         IndexScan scan = new IndexScan(from, visitor);
         long firstOfEntry = WaitingMessage.ticket(WaitingMessage.logIndexOf(from.ticket()), 0);

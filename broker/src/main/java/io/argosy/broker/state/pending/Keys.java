@@ -3,10 +3,10 @@ package io.argosy.broker.state.pending;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** The keys of what waits; see the package. */
+/** Builds the state store keys of pending messages. The package documentation specifies their layout. */
 final class Keys {
 
-    // The two indexes.
+    // The key prefixes of the two time indexes: by due time, and by arrival time of half messages.
     static final byte TIME = 2;
     static final byte HALF = 4;
 
@@ -31,12 +31,12 @@ final class Keys {
         return ByteBuffer.allocate(9).put(ENTRY).putLong(logIndex).array();
     }
 
-    /** Of an entry of which a message waits in the log. */
+    /** Returns the key that marks a log entry as still holding a pending message. */
     static byte[] inLog(long logIndex) {
         return ByteBuffer.allocate(9).put(IN_LOG).putLong(logIndex).array();
     }
 
-    /** The ticket in the key of a message, or the log index in that of an entry. */
+    /** Extracts the ticket from a message key, or the log index from an entry key. */
     static long numberOf(byte[] key) {
         return ByteBuffer.wrap(key).getLong(1);
     }
@@ -49,7 +49,10 @@ final class Keys {
                 .array();
     }
 
-    /** One byte longer than that of the entry's first message, which may have a row of its own at the same time. */
+    /**
+     * Returns the time index key of a log entry. It is one byte longer than the key of the entry's first message, which
+     * may have its own row with the same time.
+     */
     static byte[] entryInIndex(byte index, long timeMillis, long logIndex) {
         return Arrays.copyOf(inIndex(index, timeMillis, WaitingMessage.ticket(logIndex, 0)), IN_INDEX_BYTES + 1);
     }

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 
-/** Collects waiting messages that may enter their queues now into as few entries as possible: each is for one queue. */
+/**
+ * Batches pending messages that are ready to be enqueued into as few {@link Release} commands as possible. Each command
+ * targets one queue.
+ */
 public final class Releases {
 
     private static final int ENTRY_BYTES = 256 << 10;
@@ -26,7 +29,7 @@ public final class Releases {
     private final BiConsumer<Release, List<WaitingMessage>> made;
     private final Map<Queue, Group> groups = new LinkedHashMap<>();
 
-    /** @param made takes each entry, with its messages */
+    /** @param made receives each finished command together with its messages */
     public Releases(long nowMillis, BiConsumer<Release, List<WaitingMessage>> made) {
         this.nowMillis = nowMillis;
         this.made = made;
@@ -43,7 +46,7 @@ public final class Releases {
         }
     }
 
-    /** Makes entries of those that were not enough for one. */
+    /** Emits commands for all partially filled batches. */
     public void end() {
         groups.forEach(this::make);
         groups.clear();

@@ -6,18 +6,27 @@ import io.argosy.raft.Entry;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** Fetches the bytes of messages that wait in the log. Any thread that may wait for the disk, never the applier. */
+/**
+ * Reads the bytes of pending messages from the log. Calls may block on disk I/O, so the applier thread must not make
+ * them.
+ */
 public final class WaitingBodies {
 
-    /** The messages of an entry are asked for one by one, and those of many entries in turn. */
+    /**
+     * The size of the entry cache. It is needed because messages are requested one at a time, alternating between many
+     * entries.
+     */
     private static final long RECENT_BYTES_MAX = 16 << 20;
 
-    /** Of heap, for each entry in memory and for each of its messages, beside their bytes. */
+    /** The estimated heap overhead of each cached entry, without that of its messages. */
     private static final int ENTRY_OVERHEAD_BYTES = 512;
 
     private static final int MESSAGE_OVERHEAD_BYTES = 48;
 
-    /** The message waits, and this replica cannot read its entry now: that is damaged here, or not fetched yet. */
+    /**
+     * Thrown if this replica cannot read the log entry of a pending message, because the entry is corrupt or not yet
+     * backfilled.
+     */
     public static final class UnreadableException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -38,10 +47,10 @@ public final class WaitingBodies {
     }
 
     /**
-     * The message with its bytes, if it still waits. If its entry was trimmed meanwhile, the answer is what the state
-     * has now: the message with its bytes, how it ended, or nothing.
+     * Returns the pending message with its bytes. If its log entry was trimmed meanwhile, returns the current state
+     * instead: the message from its own row, its outcome record, or empty.
      *
-     * @throws UnreadableException if it waits in an entry that cannot be read
+     * @throws UnreadableException if the message is pending in a log entry that cannot be read
      */
     public Optional<WaitingMessage> whole(WaitingMessage message) {
         if (!message.isInLog()) {
@@ -60,10 +69,10 @@ public final class WaitingBodies {
         return Optional.of(whole(message, batch));
     }
 
-    /** The message with its bytes, from the {@link #batch} of its entry. */
+    /** Returns the message with its bytes, taken from the {@link #batch} of its log entry. */
     public static WaitingMessage whole(WaitingMessage message, HeldBatch batch) {
         ByteBuffer bytes = batch.message(message.ordinal());
-        // Copied if little of the entry is meant: a view would keep all of it in memory.
+        // Copy a message that is a small part of its entry, because a view would keep the whole entry in memory.
         ByteBuffer own = bytes.remaining() >= batch.sizeBytes() / 4
                 ? bytes
                 : ByteBuffer.allocate(bytes.remaining()).put(bytes).flip();
@@ -71,9 +80,9 @@ public final class WaitingBodies {
     }
 
     /**
-     * All that the entry brought, whether it still waits or not.
+     * Returns all messages of a log entry, including those that are no longer pending.
      *
-     * @throws UnreadableException if it cannot be read
+     * @throws UnreadableException if the entry cannot be read
      */
     public HeldBatch batch(long logIndex) {
         return recent.get(logIndex).orElseGet(() -> {

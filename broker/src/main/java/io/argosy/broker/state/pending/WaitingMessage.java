@@ -6,14 +6,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A message that waits for its time, or for the end of its transaction; or the memory of how that ended.
+ * A delayed or half message that is not enqueued yet, or the outcome record of one that was canceled or committed.
  *
- * @param ticket log index of the entry that brought it << 16 | its number in there; never changes
- * @param dueMillis when it is to be delivered; of a half message when it came, of a committed one with a row of its own
- *     when it was committed
- * @param tagHash as the queue index has it; known where the bytes are
- * @param user who sent it; empty if that is not known, and of all but half messages
- * @param bytes the message as it came; empty once it does not wait any more, and not there while it {@link #isInLog}
+ * @param ticket the message's permanent id: {@code logIndex << 16 | ordinal} of the entry that stored it
+ * @param dueMillis the delivery time of a delayed message, the arrival time of a half message, or the commit time of a
+ *     committed message with its own row
+ * @param tagHash the hash of the tag, as stored in the queue index; valid only if the bytes are present
+ * @param user the sender of a half message; empty if unknown, and for other messages
+ * @param bytes the message as it was sent; empty in an outcome record, and unavailable while {@link #isInLog} is true
  */
 public record WaitingMessage(
         long ticket,
@@ -25,7 +25,7 @@ public record WaitingMessage(
         String user,
         ByteBuffer bytes) {
 
-    /** From the time on at which it was due. */
+    /** How long the outcome record of a canceled message is kept, counted from its due time. */
     public static final long WITHDRAWN_REMEMBERED_MILLIS = TimeUnit.DAYS.toMillis(1);
 
     private static final long COMMITTED_REMEMBERED_MILLIS = TimeUnit.MINUTES.toMillis(10);
@@ -34,18 +34,18 @@ public record WaitingMessage(
 
     private static final byte VERSION = 1;
 
-    /** Has the user's name in front of the message, after its length (2). */
+    /** The layout version that stores the user name, with a two-byte length, before the message. */
     private static final byte VERSION_WITH_USER = 2;
 
     private static final int BYTES_POSITION = 22;
 
-    /** Codes are stored. */
+    /** The state of a pending message. The codes are persisted, and the package documentation lists the transitions. */
     public enum State {
-        /** For its time. */
+        /** A delayed message that awaits its delivery time. */
         WAITS(0),
-        /** It will not be delivered. */
+        /** A message that was canceled or rolled back, and will not be delivered. */
         WITHDRAWN(1),
-        /** For the end of its transaction. */
+        /** A half message that awaits the end of its transaction. */
         HALF(2),
         COMMITTED(3);
 
@@ -65,17 +65,17 @@ public record WaitingMessage(
         }
     }
 
-    /** The one of that number in an entry. */
+    /** Returns the ticket (the permanent id) of the pending message with this ordinal in a log entry. */
     public static long ticket(long logIndex, int ordinal) {
         return logIndex << 16 | ordinal;
     }
 
-    /** Of the entry that brought the message. */
+    /** Returns the log index of the entry that stored the ticket's message. */
     public static long logIndexOf(long ticket) {
         return ticket >>> 16;
     }
 
-    /** The number of the message in its entry. */
+    /** Returns the ordinal of the ticket's message in its log entry. */
     static int ordinalOf(long ticket) {
         return (int) (ticket & 0xffff);
     }
@@ -88,12 +88,19 @@ public record WaitingMessage(
         return ordinalOf(ticket);
     }
 
-    /** It waits, and only its entry has its bytes: {@link WaitingBodies} fetches them. */
+    /**
+     * Returns whether the message is pending and its bytes are only in the log, from where {@link WaitingBodies} reads
+     * them.
+     */
     public boolean isInLog() {
         return isPending() && !bytes.hasRemaining();
     }
 
-    /** @throws IllegalStateException while it {@link #isInLog}: an empty message must never pass for it */
+    /**
+     * Returns the serialized message.
+     *
+     * @throws IllegalStateException if {@link #isInLog} is true, so that empty bytes are never mistaken for the message
+     */
     @Override
     public ByteBuffer bytes() {
         if (isInLog()) {
@@ -106,17 +113,17 @@ public record WaitingMessage(
         return new WaitingMessage(ticket, dueMillis, topicId, queueId, itsTagHash, state, user, itsBytes);
     }
 
-    /** Its transaction is still open, or it will be delivered. */
+    /** Returns whether the message still awaits its delivery time or the end of its transaction. */
     public boolean isPending() {
         return state == State.WAITS || state == State.HALF;
     }
 
-    /** When it may be forgotten how it ended. */
+    /** Returns the time at which the message's outcome record expires. */
     public long forgetMillis() {
         return dueMillis + (state == State.COMMITTED ? COMMITTED_REMEMBERED_MILLIS : WITHDRAWN_REMEMBERED_MILLIS);
     }
 
-    /** What keeps it out of its queue; or, later, forgets that. */
+    /** Returns the command that cancels this message, or that removes its outcome record once it has expired. */
     public Withdraw withdrawal(long nowMillis) {
         return new Withdraw(nowMillis, ticket, topicId);
     }

@@ -30,32 +30,32 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages that wait for their time, or for the end of their transaction. The state says which do, in a row for their
- * entry or in one of their own (see the package); callers see single messages either way. A million of them costs a
- * start nothing.
+ * The replicated state of delayed and half messages. A message is tracked either in the row of its log entry or in its
+ * own row (see the package documentation), but callers always see individual messages. Rows are read on demand, so
+ * their number does not affect startup time.
  */
 public final class WaitingMessages implements CommandApplier {
 
-    /** Delayed messages of an entry share a row if their times lie less than this apart. */
+    /** Delayed messages of a log entry share one row if their delivery times differ by less than this. */
     public static final int SPREAD_MILLIS = HeldEntry.SPREAD_MILLIS;
 
-    /** What became of a withdrawal. */
+    /** The result of canceling a pending message. */
     public enum Withdrawal {
         DONE,
-        /** It had been withdrawn before. */
+        /** The message had already been canceled. */
         AGAIN,
-        /** It does not wait: it was delivered, or its topic was deleted. */
+        /** The message is not pending: it was already enqueued, or its topic was deleted. */
         GONE,
-        /** Its transaction was committed. */
+        /** The message's transaction was already committed. */
         COMMITTED,
-        /** It waits for another topic. */
+        /** The ticket belongs to a message of another topic. */
         OTHER_TOPIC
     }
 
-    @SuppressWarnings("ArrayRecordComponent") // handed straight to the store, never compared
+    @SuppressWarnings("ArrayRecordComponent") // only passed to the store, never compared
     private record Write(byte[] key, byte @Nullable [] value) {}
 
-    /** How much waits. */
+    /** The number and total size of all pending messages. */
     public record Totals(long messages, long bytes) {}
 
     private final StateStore store;
@@ -64,13 +64,13 @@ public final class WaitingMessages implements CommandApplier {
     private final List<LongConsumer> listeners = new CopyOnWriteArrayList<>();
     private volatile Totals totals = new Totals(0, 0);
 
-    // Of the current run: what follows in it must see what came before.
+    // Changes of the current apply batch, which its later entries must see.
     private final Map<Long, Optional<WaitingMessage>> changed = new HashMap<>();
     private final List<Write> writes = new ArrayList<>();
     private long earliestMillis = Long.MAX_VALUE;
     private long runMillis;
 
-    /** Loads what the store holds. */
+    /** Loads the persisted state from the store. */
     public WaitingMessages(StateStore store, FeatureLevel features) {
         this.store = store;
         this.features = features;
@@ -96,14 +96,20 @@ public final class WaitingMessages implements CommandApplier {
         return totals;
     }
 
-    /** Called on the applier thread with the earliest time that a run put into the index; must only hand it over. */
+    /**
+     * Registers a listener for the earliest due time that each apply batch adds to the index. The listener runs on the
+     * applier thread and must not block.
+     */
     public void onHeld(LongConsumer listener) {
         listeners.add(listener);
     }
 
-    /** Without its bytes while it {@linkplain WaitingMessage#isInLog is in the log}. */
+    /**
+     * Looks up a message by ticket. The result has no bytes while they are {@linkplain WaitingMessage#isInLog only in
+     * the log}.
+     */
     public Optional<WaitingMessage> find(long ticket) {
-        // In this order: a message may move from the first to the second meanwhile, and never moves back.
+        // Check the entry's row first: a message may concurrently move from there to its own row, but never back.
         return inRow(entries.find(WaitingMessage.logIndexOf(ticket)), ticket).or(() -> ownRow(ticket));
     }
 
@@ -126,40 +132,43 @@ public final class WaitingMessages implements CommandApplier {
     }
 
     /**
-     * Visits tickets in the order of their times, until the visitor returns false. Of an entry in which a
-     * message waits for a time before the first one, the later messages are left out: {@link #onHeld} tells of them
-     * once it has ended.
+     * Visits tickets in order of due time, until the visitor returns false. If a log entry has a pending message that
+     * is due before the range, its later messages are omitted; {@link #onHeld} reports them once that message is no
+     * longer pending.
      *
-     * @param fromMillis the first time
-     * @param toMillis the first time that is not visited any more
+     * @param fromMillis the start of the range, inclusive
+     * @param toMillis the end of the range, exclusive
      */
     public void scan(long fromMillis, long toMillis, Predicate<Due> visitor) {
         IndexScan.run(store, Keys.TIME, new Due(fromMillis, 0), toMillis, visitor);
     }
 
-    /** The same from a ticket on. */
+    /** Visits tickets in order of due time, starting at the given time and ticket. */
     public void scan(Due from, long toMillis, Predicate<Due> visitor) {
         IndexScan.run(store, Keys.TIME, from, toMillis, visitor);
     }
 
-    /** The same for half messages, by the time at which they came. */
+    /** Visits the tickets of half messages in order of arrival time, until the visitor returns false. */
     public void scanHalves(long fromMillis, long toMillis, Predicate<Due> visitor) {
         IndexScan.run(store, Keys.HALF, new Due(fromMillis, 0), toMillis, visitor);
     }
 
-    /** The same from a ticket on. */
+    /** Visits the tickets of half messages in order of arrival time, starting at the given time and ticket. */
     public void scanHalves(Due from, long toMillis, Predicate<Due> visitor) {
         IndexScan.run(store, Keys.HALF, from, toMillis, visitor);
     }
 
-    /** Visits messages that wait in entries in [from, to) as they came, until the visitor returns false. */
+    /**
+     * Visits the messages that are pending in log entries [fromIndex, toIndex) in log order, until the visitor returns
+     * false.
+     */
     public void scanInLog(long fromIndex, long toIndex, Predicate<WaitingMessage> visitor) {
         if (totals.messages > 0) {
             entries.scan(fromIndex, toIndex, row -> visit(row, visitor));
         }
     }
 
-    /** The same for all entries, the newest first. */
+    /** Visits all messages that are pending in the log, newest entry first, until the visitor returns false. */
     public void scanInLogBackwards(Predicate<WaitingMessage> visitor) {
         entries.scanBackwards(row -> visit(row, visitor));
     }
@@ -174,11 +183,11 @@ public final class WaitingMessages implements CommandApplier {
     }
 
     /**
-     * Visits messages that have rows of their own in the order in which they came, or the other way round, until the
-     * visitor returns false. Some may have ended.
+     * Visits the messages that have their own rows in ticket order or its reverse, until the visitor returns false.
+     * Outcome records are included.
      *
-     * @param fromTicket the lowest one
-     * @param toTicket the lowest one that is not visited any more
+     * @param fromTicket the start of the range, inclusive
+     * @param toTicket the end of the range, exclusive
      */
     public void scanOwnRows(long fromTicket, long toTicket, boolean newestFirst, Predicate<WaitingMessage> visitor) {
         BiPredicate<byte[], byte[]> each =
@@ -190,7 +199,7 @@ public final class WaitingMessages implements CommandApplier {
         }
     }
 
-    /** When something is to be done about a ticket; in the order in which they are scanned. */
+    /** A ticket and the time at which it needs action. Instances sort in scan order: by time, then by ticket. */
     public record Due(long millis, long ticket) implements Comparable<Due> {
 
         @Override
@@ -199,7 +208,7 @@ public final class WaitingMessages implements CommandApplier {
         }
     }
 
-    /** The first time from the given one on. */
+    /** Returns the first due time at or after the given time; empty if there is none. */
     public OptionalLong nextTime(long fromMillis) {
         long[] found = {-1};
         scan(fromMillis, Long.MAX_VALUE, due -> {
@@ -211,7 +220,10 @@ public final class WaitingMessages implements CommandApplier {
 
     // ---- applier thread ----
 
-    /** Keeps all messages of the entry until their time, or until their transactions end. Tickets are their places. */
+    /**
+     * Stores all messages of a log entry as pending, until their delivery time or the end of their transaction. Their
+     * tickets follow from the log index and their ordinals.
+     */
     public void hold(long logIndex, HeldBatch batch, long entryTimeMillis) {
         Optional<HeldEntry> row = features.isOn(Feature.WAITING_IN_LOG)
                 ? HeldEntry.of(logIndex, batch, entryTimeMillis)
@@ -226,7 +238,7 @@ public final class WaitingMessages implements CommandApplier {
         }
     }
 
-    /** The same for one message of the entry, in a row of its own. */
+    /** Stores one message of a log entry as pending, in its own row. */
     public void holdAlone(long ticket, HeldBatch batch, int ordinal, long entryTimeMillis) {
         Until until = batch.until(ordinal);
         boolean half = until instanceof Until.Commit;
@@ -251,8 +263,8 @@ public final class WaitingMessages implements CommandApplier {
     }
 
     /**
-     * Its time has come, or its transaction was committed. Returns whether it still waited: else another entry ended it
-     * first, or this one is a repetition.
+     * Ends a message's pending state, because it is due or its transaction committed. Returns false if it was no longer
+     * pending, because another entry came first or this entry is a duplicate.
      */
     public boolean take(long ticket, long entryTimeMillis) {
         runMillis = entryTimeMillis;
@@ -270,7 +282,7 @@ public final class WaitingMessages implements CommandApplier {
         return message.isPresent();
     }
 
-    /** How it ended is remembered for a while. */
+    /** Replaces a pending message with its outcome record, which expires later. */
     private void end(WaitingMessage message, WaitingMessage ended) {
         if (message.isInLog()) {
             settle(message, row -> row.end(ended));
@@ -281,11 +293,11 @@ public final class WaitingMessages implements CommandApplier {
         writes.add(new Write(Keys.inIndex(Keys.TIME, ended.forgetMillis(), message.ticket()), new byte[0]));
         count(-1, -message.bytes().remaining());
         if (ended.state() == State.WITHDRAWN) {
-            timed(ended.forgetMillis()); // That time is over if its transaction was open for more than a day.
+            timed(ended.forgetMillis()); // The record has already expired if the transaction was open for over a day.
         }
     }
 
-    /** It does not wait in the log any more. */
+    /** Updates the entry's row and the totals for a message that is no longer pending in the log. */
     private void settle(WaitingMessage message, Consumer<HeldEntry> how) {
         HeldEntry row = entries.change(message.logIndex());
         long bytesBefore = row.waitingBytes();
@@ -294,9 +306,10 @@ public final class WaitingMessages implements CommandApplier {
     }
 
     /**
-     * How far a trim may go: it stops before the first entry in which a message still waits.
+     * Returns the highest log index that may be trimmed. A trim stops before the first entry that still holds a pending
+     * message.
      *
-     * @param trimmedIndex up to here the log is trimmed already
+     * @param trimmedIndex the log index of the previous trim
      */
     public long trimmable(long trimmedIndex, long wantedIndex) {
         if (totals.messages == 0) {
@@ -338,13 +351,16 @@ public final class WaitingMessages implements CommandApplier {
 
     private void keep(Keep.Message kept) {
         current(kept.ticket()).filter(WaitingMessage::isInLog).ifPresent(message -> {
-            // First: a reader that finds the totals at 0 does not look any further.
+            // Add before removing, because a reader that sees totals of 0 does not scan at all.
             add(message.with(kept.tagHash(), kept.bytes()));
             settle(message, row -> row.leave(message.ordinal()));
         });
     }
 
-    /** The ends in the row of an entry are forgotten together, when the last of them may be. */
+    /**
+     * Deletes a message's outcome record if it has expired, and returns whether it did. The records in an entry's row
+     * are deleted together, when the last one expires.
+     */
     private boolean forgetIfOver(WaitingMessage message, long entryTimeMillis) {
         Optional<HeldEntry> row = entries.current(message.logIndex())
                 .filter(found -> found.find(message.ordinal()).isPresent());
@@ -437,7 +453,7 @@ public final class WaitingMessages implements CommandApplier {
         }
     }
 
-    /** Of a message that waits in a row of its own. */
+    /** Returns the time index key of a pending message that has its own row. */
     private static byte[] keyInIndex(WaitingMessage message) {
         return Keys.inIndex(
                 message.state() == State.HALF ? Keys.HALF : Keys.TIME, message.dueMillis(), message.ticket());

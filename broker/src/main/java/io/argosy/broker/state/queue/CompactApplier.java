@@ -25,21 +25,27 @@ import java.util.Set;
 import java.util.function.ToIntFunction;
 
 /**
- * Entries with compact batches: gives the messages of a batch the next offsets of their queue unless the same batch,
- * or a newer one of the same producer, was stored before. A producer has at most one batch per queue under way, so that
- * its newest sequence number says it all, unless the batch has newer message ids: clients up to commit 87d45687 count
- * from 1 again if a queue has left their route for a while. Messages that wait get tickets in place of offsets, and their offsets later.
+ * Applies log entries with compact batches. It assigns a batch the next offsets of its queue, unless the same or a
+ * newer batch of that producer was already stored. Pending messages get tickets instead, and get offsets when they are
+ * enqueued.
  *
- * <p>Whether message groups belong to the queue of their batch is decided here, after the look for a repetition, and
- * is remembered like an offset. So a producer that hears no can send the messages in another way: no attempt has
- * stored them, and none will.
+ * <p>A producer has at most one batch in flight per queue, so its latest sequence number suffices for deduplication.
+ * The exception is a batch with newer message ids: clients up to commit 87d45687 restart at sequence number 1 if a
+ * queue was missing from their route for a while.
+ *
+ * <p>After deduplication, the applier checks that a batch's message groups belong to its queue, and records a rejection
+ * like an offset. A rejected producer can therefore safely resend the messages another way: no attempt has stored them,
+ * and none will.
  */
 public final class CompactApplier implements CommandApplier {
 
-    /** How long a producer's newest batch is remembered, in entry time; longer than any producer goes on trying. */
+    /**
+     * How long a producer's latest batch is remembered for deduplication, in entry time. This exceeds the retry period
+     * of any producer.
+     */
     public static final long WINDOW_MILLIS = 600_000;
 
-    /** How many are remembered at most; about 70 bytes each. */
+    /** The maximum number of producer and queue pairs remembered for deduplication; about 70 bytes each. */
     static final int ROWS_MAX = 1_000_000;
 
     /**
@@ -48,7 +54,7 @@ public final class CompactApplier implements CommandApplier {
      */
     private static final int ENTRY_ROWS_MAX = 1 << 17;
 
-    /** In place of an offset. */
+    /** Recorded instead of an offset for a batch whose message groups do not belong to its queue. */
     private static final long MISPLACED = -1;
 
     private final TopicTable topics;
@@ -61,7 +67,7 @@ public final class CompactApplier implements CommandApplier {
 
     private final StoredTotals stored = new StoredTotals();
 
-    /** Loads what the store holds. */
+    /** Loads the persisted state from the store. */
     public CompactApplier(
             StateStore store, TopicTable topics, QueueIndex queues, WaitingMessages waiting, FeatureLevel features) {
         this.waiting = waiting;
@@ -77,7 +83,7 @@ public final class CompactApplier implements CommandApplier {
         producers = new ProducerRows(store, producers.sequences().emptied(), ENTRY_ROWS_MAX);
     }
 
-    /** Any thread. */
+    /** Returns the counters of stored messages, which any thread may read. */
     public StoredTotals stored() {
         return stored;
     }
@@ -108,8 +114,8 @@ public final class CompactApplier implements CommandApplier {
     }
 
     /**
-     * Returns how many of its messages still waited. Nothing waits for a topic that is gone for good. One that can come
-     * back gets what was promised.
+     * Enqueues the messages that are still pending, and returns their number. Messages for a purged topic are dropped.
+     * A soft-deleted topic still receives them, because it may be restored.
      */
     private Integer release(long logIndex, ReleaseCompact release, long entryTimeMillis) {
         CompactBatch batch = release.batch();
@@ -184,7 +190,7 @@ public final class CompactApplier implements CommandApplier {
         return new PublishOutcome.Stored(base);
     }
 
-    /** The producer's row for the queue of the batch; negative if it has none. */
+    /** Returns the deduplication row of the batch's producer and queue; negative if there is none. */
     private int rowOf(CompactBatch batch) {
         return batch.producer() == 0
                 ? -1
@@ -201,7 +207,7 @@ public final class CompactApplier implements CommandApplier {
                 : new PublishOutcome.Overtaken();
     }
 
-    /** The counter goes round. */
+    /** Returns whether the batch has newer message ids than the recorded ones. The id counter may wrap around. */
     private boolean hasNewerIds(CompactBatch batch, int row) {
         long known = producers.sequences().idCounter(row);
         return known != ProducerSequences.ID_UNKNOWN && batch.idCounter() - (int) known > 0;
@@ -251,7 +257,10 @@ public final class CompactApplier implements CommandApplier {
         return ordinal -> hashes[ordinal];
     }
 
-    /** A batch that was meant for another queue first has older ids than those before it. */
+    /**
+     * Returns the newer of the recorded id counter and the batch's. A batch that was redirected from another queue has
+     * older ids than its predecessors.
+     */
     private int newestId(CompactBatch batch, int row) {
         ProducerSequences sequences = producers.sequences();
         boolean older =
@@ -259,7 +268,10 @@ public final class CompactApplier implements CommandApplier {
         return older ? (int) sequences.idCounter(row) : batch.idCounter();
     }
 
-    /** Producers count by the topic's name, and perhaps from 1 again: a new batch must not pass for a repetition. */
+    /**
+     * Drops deduplication rows of a restored topic that could make a new batch look like a duplicate. Producers number
+     * their batches per topic name, and may have restarted at 1.
+     */
     private void topicReturned(int topicId, boolean renamed) {
         ProducerSequences sequences = producers.sequences();
         for (int row : sequences.rowsOf(topicId)) {

@@ -33,12 +33,14 @@ import org.jspecify.annotations.Nullable;
 final class IndexBuffer {
 
     /**
-     * @param rowBytes size at which an open row is written
-     * @param journalBytes bounds the journal, and so the runs in memory and the work of a restart
-     * @param openRows bounds the memory when runs are spread over very many queues
+     * The size limits of the write-behind buffer.
+     *
+     * @param rowBytes the size at which an open row is written to the store
+     * @param journalBytes the maximum journal size, which bounds memory use and the work of a restart
+     * @param openRows the maximum number of open rows, which bounds memory use when very many queues receive messages
      */
     record Limits(int rowBytes, long journalBytes, int openRows) {
-        /** 23 runs per row, and about 600,000 runs in total. */
+        /** The default limits: 23 message runs per row, and about 600,000 in total. */
         static final Limits DEFAULT = new Limits(512, 16 << 20, 1 << 17);
     }
 
@@ -51,19 +53,19 @@ final class IndexBuffer {
     private static final int LOG_INDEX_AT = 4;
     private static final int TOPIC_ID_AT = 12;
 
-    /** The open row of a queue. Runs are appended in place, so that they leave no garbage that outlives a collection. */
+    /** The open index row of a queue. Message runs are appended in place, so that they create no long-lived garbage. */
     private static final class Queue {
         private static final byte[] NONE = {};
 
         final int topicId;
         final int queueId;
 
-        // After the last sequenced entry. The length is 0 if no row is open.
+        // The row as of the last sequenced entry. The length is 0 if no row is open.
         long baseOffset;
         byte[] bytes = NONE;
         int length;
 
-        // For readers, guarded by this. These change only after the store has the rows that were closed.
+        // The row as readers see it, guarded by this. It changes only after the closed rows are in the store.
         private long visibleBaseOffset;
         private byte[] visibleBytes = NONE;
         private int visibleLength;
@@ -85,7 +87,7 @@ final class IndexBuffer {
             length += run.length;
         }
 
-        /** Readers may still use the array. */
+        /** Drops the array instead of reusing it, because readers may still reference it. */
         void clear() {
             bytes = NONE;
             length = 0;
@@ -94,7 +96,7 @@ final class IndexBuffer {
         synchronized void publish() {
             visibleBaseOffset = baseOffset;
             visibleLength = length;
-            if (visibleBytes != bytes) { // Storing a reference costs the collector a scan of this object.
+            if (visibleBytes != bytes) { // Writing a reference makes the garbage collector rescan this object.
                 visibleBytes = bytes;
             }
         }
@@ -158,7 +160,7 @@ final class IndexBuffer {
                 open(queue, rest.getLong(), nextRun(value, rest));
             } else if (type == APPEND) {
                 byte[] run = nextRun(value, rest);
-                // Without an open row, the OPEN record was deleted, so the store has the row with this run.
+                // If no row is open, its OPEN record was evicted, so the store already has the row with this run.
                 if (queue.isOpen()) {
                     queue.add(run);
                 }
@@ -177,7 +179,7 @@ final class IndexBuffer {
         return run;
     }
 
-    /** Returns the newest row of the queue if it is open. The store has all earlier rows. */
+    /** Returns the newest index row of the queue if it is still buffered. All earlier rows are in the store. */
     Optional<IndexRow> openRow(int topicId, int queueId) {
         Queue queue = queues.get(id(topicId, queueId));
         return queue == null ? Optional.empty() : queue.visible();
@@ -207,7 +209,7 @@ final class IndexBuffer {
         }
     }
 
-    /** Writes the journal row of the entry, and then the oldest open rows for as long as the buffer is too full. */
+    /** Writes the entry's journal row, then flushes the oldest open rows until the buffer is within its limits. */
     void endEntry(int topicId, long logIndex) {
         if (records.position() == 0) {
             return;
@@ -244,7 +246,7 @@ final class IndexBuffer {
         }
     }
 
-    /** Shows all changes to readers. The store must already have all writes. */
+    /** Makes all changes visible to readers. All writes must already be in the store. */
     void publish() {
         for (Queue queue : changed) {
             queue.publish();

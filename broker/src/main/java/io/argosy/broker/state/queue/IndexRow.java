@@ -16,7 +16,7 @@ record IndexRow(long baseOffset, byte[] value) {
         return new IndexRow(ByteBuffer.wrap(key).getLong(2 * Integer.BYTES), value);
     }
 
-    /** Returns at least one run, in ascending order. */
+    /** Returns the row's message runs in ascending order; never empty. */
     List<MessageRun> runs() {
         List<MessageRun> runs = new ArrayList<>();
         long offset = baseOffset;

@@ -11,51 +11,58 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes the keys of trimmed messages, a few with each run of the applier: a trim may concern 65,536 queues of a
- * topic, and messages wait for the run. The last key of a queue stays, because it says where the queue goes on. Applier
- * thread only.
+ * Incrementally deletes the queue index keys of trimmed messages, a few per apply batch. One trim may affect 65,536
+ * queues of a topic, and new messages wait for the batch. The last key of each queue is kept, because it determines the
+ * queue's next offset. Applier thread only.
  */
 final class IndexSweep {
 
     private static final int LOOKS_PER_RUN = 8;
     private static final int KEYS_PER_LOOK = 128;
     /**
-     * Up to this many keys are removed one by one, more as a range. Readers have to skip single deletions, and after
-     * each new range RocksDB sorts all ranges again for the first reader.
+     * The maximum number of keys to delete individually; more are deleted as a range. Readers must skip individual
+     * tombstones, but RocksDB re-sorts all range tombstones on the first read after each new one.
      */
     private static final int SINGLE_KEYS_MAX = 16;
 
-    /** A scan steps over up to this many live keys to reach the next queue, which is cheaper than starting a new scan. */
+    /** The maximum number of live keys that a scan skips to reach the next queue; skipping is cheaper than seeking. */
     private static final int SKIPPED_KEYS_MAX = 8;
 
-    /** The first bytes of a key: topic and queue. */
+    /** The length of the key prefix that holds the topic id and queue id. */
     private static final int QUEUE_BYTES = 8;
 
     private static final byte[] FIRST = QueueIndex.key(0, 0, 0);
     private static final byte[] BEHIND_ALL = QueueIndex.key(Integer.MAX_VALUE, 0, 0);
 
-    /** Tells runs whose messages are gone. */
+    /** Tests whether all messages of a run have been trimmed. */
     interface Trimmed {
         boolean test(int topicId, MessageRun run);
     }
 
     private final Trimmed trimmed;
-    /** Where the next look begins; empty while there is nothing to do. */
+    /** The key at which the sweep continues; empty while the sweep is idle. */
     private Optional<byte[]> position = Optional.empty();
-    /** Queues that were passed have more to remove by now. */
+    /** Whether another pass is needed, because a trim happened during the current pass. */
     private boolean again;
 
     IndexSweep(Trimmed trimmed) {
         this.trimmed = trimmed;
     }
 
-    /** More may be trimmed now. A round under way ends first: else the last queues might never have their turn. */
+    /**
+     * Schedules a pass over all queues after a trim. A pass in progress finishes first, so that the last queues are not
+     * starved.
+     */
     void begin() {
         again = position.isPresent();
         position = position.or(() -> Optional.of(FIRST));
     }
 
-    /** @param store as it was before the batch */
+    /**
+     * Adds a bounded number of key deletions to the batch.
+     *
+     * @param store the store, which does not contain the batch yet
+     */
     void run(StateStore store, StateStore.Batch batch) {
         for (int looksLeft = LOOKS_PER_RUN; looksLeft > 0 && position.isPresent(); ) {
             Scan scan = new Scan(looksLeft);
@@ -68,11 +75,11 @@ final class IndexSweep {
         }
     }
 
-    /** Runs consecutive looks in one scan of the store. */
+    /** Visits several consecutive queues in one scan of the store. */
     private final class Scan implements BiPredicate<byte[], byte[]> {
 
         private final List<Look> earlier = new ArrayList<>();
-        /** Not counting the current one. */
+        /** The number of queue visits that remain after the current one. */
         private int looksLeft;
 
         private Look look = new Look();
@@ -103,10 +110,10 @@ final class IndexSweep {
         }
     }
 
-    /** Looks at the keys of one queue: the first queue that has keys at or after a position. */
+    /** Collects the trimmed keys of one queue: the first queue that has keys at or after the scan position. */
     private final class Look implements BiPredicate<byte[], byte[]> {
 
-        /** Keys of trimmed messages, but for the newest one that was seen. */
+        /** The keys of trimmed messages to delete, excluding the newest key seen. */
         private final List<byte[]> gone = new ArrayList<>();
 
         private byte @Nullable [] newest;

@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What tells messages of one topic again that their producer sends twice: hashes of their ids, salted with producer and
- * topic. One message after the other.
+ * Iterates over the deduplication keys of a batch's messages: hashes of their message ids, salted with the producer and
+ * the topic.
  */
 final class MessageIdHashes {
 
@@ -40,7 +40,7 @@ final class MessageIdHashes {
         return new MessageIdHashes(batch, batch.topicId(), 0, batch.count(), batch.messagesPosition());
     }
 
-    /** One for each place. */
+    /** Returns one iterator for each target queue of an atomic send. */
     static List<MessageIdHashes> of(PublishBatch batch, List<Place> places) {
         List<MessageIdHashes> all = new ArrayList<>(places.size());
         int first = 0;

@@ -3,21 +3,20 @@ package io.argosy.broker.state.queue;
 import java.nio.ByteBuffer;
 
 /**
- * Messages that follow each other both in a queue and in one entry of the log. Immutable.
+ * A range of messages that are consecutive both in a queue and in one log entry. Immutable.
  *
- * <p>In an {@link IndexRow}, big endian, under the key topic id (4), queue id (4), base offset (8):
- *
+ * <p>It is stored big endian in an {@link IndexRow}, whose key is topic id (4), queue id (4) and base offset (8):
  * <pre>
  * field         offset  sizeBytes  meaning
  * version            0          1  1; 2 if a message has a message group; 3 if the entry is a PUBLISH_MULTI
- * forms              1          1  tags, the lower half: 0: no message has one; 1: all have the same; 2: one hash each;
- *                                  message groups, the upper half: likewise
+ * forms              1          1  low 4 bits, tags: 0: no message has one; 1: all equal; 2: one hash each;
+ *                                  high 4 bits, message groups: likewise
  * logIndex           2          8
  * firstOrdinal      10          2  of the first message in the entry, unsigned
  * count             12          2  unsigned
  * timestamp         14          8  entry time, milliseconds
- * tagHashes         22   0, 4, 4n  as their form says
- * groupHashes            0, 4, 4n  as their form says
+ * tagHashes         22   0, 4, 4n  size depends on the form
+ * groupHashes            0, 4, 4n  size depends on the form
  * </pre>
  */
 public final class MessageRun {
@@ -107,12 +106,12 @@ public final class MessageRun {
         return ByteBuffer.wrap(value).getLong(2);
     }
 
-    /** Whether its entry also holds batches for other queues. */
+    /** Returns whether the run's log entry also holds batches for other queues. */
     public boolean sharesEntry() {
         return value[0] == VERSION_MULTI;
     }
 
-    /** Ordinal of the first message of this run in its entry. */
+    /** Returns the ordinal of the run's first message in its log entry. */
     public int firstOrdinal() {
         return (ByteBuffer.wrap(value).getShort(10) & 0xffff) + skipped;
     }
@@ -121,27 +120,27 @@ public final class MessageRun {
         return count;
     }
 
-    /** Queue offset of the first message. */
+    /** Returns the queue offset of the first message. */
     public long baseOffset() {
         return baseOffset + skipped;
     }
 
-    /** The queue offset after the last message. */
+    /** Returns the queue offset after the last message. */
     public long endOffset() {
         return baseOffset() + count;
     }
 
-    /** Entry time of the entry. */
+    /** Returns the entry time of the run's log entry, which is the store time of its messages. */
     public long timestampMillis() {
         return ByteBuffer.wrap(value).getLong(14);
     }
 
-    /** Hash of the tag of the i-th message of this run, {@code io.argosy.wire.batch.BytesHash#ofTag}; 0: none. */
+    /** Returns the tag hash ({@code BytesHash#ofTag}) of the run's i-th message, or 0 if it has no tag. */
     public int tagHash(int i) {
         return hash(value[1] & 0xf, TAGS_POSITION, i);
     }
 
-    /** The same of its message group; 0: none. */
+    /** Returns the message group hash of the run's i-th message, or 0 if it has no message group. */
     public int groupHash(int i) {
         int tags = hashes(value[1] & 0xf, ByteBuffer.wrap(value).getShort(12) & 0xffff);
         return hash(value[1] >> 4, TAGS_POSITION + 4 * tags, i);
@@ -155,7 +154,7 @@ public final class MessageRun {
         };
     }
 
-    /** The part of this run in [fromOffset, toOffset), which must not be empty. */
+    /** Returns the part of this run in [fromOffset, toOffset), which must not be empty. */
     public MessageRun between(long fromOffset, long toOffset) {
         long from = Math.max(fromOffset, baseOffset());
         long to = Math.min(toOffset, endOffset());

@@ -15,16 +15,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes {@link ProducerSequences} and keeps them in the store, which is read only at the start. Applier thread only.
+ * Updates and persists {@link ProducerSequences}, the deduplication state of compact batches. The store is read only at
+ * startup. Applier thread only.
  *
- * <p>{@link Family#PRODUCERS}, big endian. A batch with a log entry of its own has a <i>single row</i>: producer (8),
- * topic id (4), queue id (4) to version 1 (1), time (8), sequence (8), base offset or first ticket (8; -1 if its
- * message groups were misplaced), log index of the entry (8). From feature level 10 on it is version 2, with the newest
- * id counter of a batch (4) at the end.
+ * <p>The rows are in {@link Family#PRODUCERS}, big endian. A batch with its own log entry has a <i>single row</i>. The
+ * key is producer (8), topic id (4), queue id (4). The value is version 1 (1), time (8), sequence (8), base offset or
+ * first ticket (8; -1 if its message groups were misplaced), log index of the entry (8). From feature level 10 on,
+ * version 2 appends the newest id counter of a batch (4).
  *
- * <p>The batches of a multi-queue entry share an <i>entry row</i>: 17 bytes 0xff, log index (8) to version 1 (1), time
- * (8), topic id (4), and per batch producer (8), queue id (4), sequence (8), base offset (8), newest id counter (4). An
- * entry row is deleted when each of its batches is superseded or forgotten.
+ * <p>The batches of a multi-queue entry share an <i>entry row</i>. The key is 17 bytes 0xff, log index (8). The value
+ * is version 1 (1), time (8), topic id (4), and per batch producer (8), queue id (4), sequence (8), base offset (8),
+ * newest id counter (4). An entry row is deleted when all of its batches are superseded or evicted.
  */
 final class ProducerRows {
 
@@ -38,7 +39,7 @@ final class ProducerRows {
     private static final int ENTRY_HEAD_BYTES = 13;
     private static final int ENTRY_BATCH_BYTES = 32;
 
-    @SuppressWarnings("ArrayRecordComponent") // handed straight to the store, never compared
+    @SuppressWarnings("ArrayRecordComponent") // only passed to the store, never compared
     private record Write(byte[] key, byte @Nullable [] value) {}
 
     private record SingleRow(ByteBuffer key, ByteBuffer value) {
@@ -53,13 +54,13 @@ final class ProducerRows {
     /** For each entry row by log index, the number of its batches that are still the newest of their queue. */
     private final Map<Long, int[]> references = new HashMap<>();
 
-    /** The writes of the current run, in order. */
+    /** The writes of the current apply batch, in order. */
     private final List<Write> writes = new ArrayList<>();
 
     /** The value of the current entry's row. */
     private ByteBuffer entryRow = ByteBuffer.allocate(1024);
 
-    /** Loads the store into the empty sequences, in the order of the log, which is also the order of forgetting. */
+    /** Loads the stored rows into the empty table in log order, which is also the eviction order. */
     ProducerRows(StateStore store, ProducerSequences sequences, int entryRowsMax) {
         this.sequences = sequences;
         this.entryRowsMax = entryRowsMax;
@@ -120,7 +121,7 @@ final class ProducerRows {
         }
     }
 
-    /** For lookups only. */
+    /** Returns the in-memory table, which callers must not modify. */
     ProducerSequences sequences() {
         return sequences;
     }
@@ -189,7 +190,7 @@ final class ProducerRows {
             references.computeIfAbsent(entry, first -> new int[1])[0]++;
         }
         int old = sequences.find(producer, topicId, queueId);
-        // One single row overwrites another one.
+        // A single row overwrites the previous single row, so no deletion is needed in that case.
         if (old >= 0 && !(isSingle && sequences.entryRow(old) == ProducerSequences.NO_ENTRY_ROW)) {
             release(old);
         }
@@ -197,8 +198,8 @@ final class ProducerRows {
     }
 
     /**
-     * Forgets the oldest batches while they have expired or a limit is exceeded. The batches of an entry row are
-     * forgotten together, because a restart would load all of them again.
+     * Evicts the oldest batches while they are expired or a limit is exceeded. The batches of an entry row are evicted
+     * together, because a restart would otherwise load all of them again.
      */
     void forgetOld(long nowMillis) {
         while (references.size() > entryRowsMax || sequences.toForget(nowMillis) >= 0) {
@@ -211,7 +212,10 @@ final class ProducerRows {
         }
     }
 
-    /** The caller must forget all batches of an entry row or none. They all belong to one topic and have an id. */
+    /**
+     * Evicts one batch. The caller must evict all batches of an entry row or none; they all belong to one topic and
+     * have an id counter.
+     */
     void forget(int row) {
         release(row);
         sequences.forget(row);

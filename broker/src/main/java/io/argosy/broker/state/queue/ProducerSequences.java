@@ -4,18 +4,17 @@ import java.util.Arrays;
 import java.util.stream.IntStream;
 
 /**
- * The newest compact batch that each producer had stored, per queue. What is remembered depends on the log alone: rows
- * are forgotten when their time lies the whole window back, and the oldest ones first when there are too many. Applier
- * thread only.
+ * The latest stored compact batch of each producer and queue, for deduplication. The contents depend only on the log: a
+ * row is evicted when it is older than the window, or, oldest first, when there are too many. Applier thread only.
  *
- * <p>Rows stand in arrays that grow as they are needed; a table with open addressing maps a key to the number of its
- * row, and two arrays of links keep the rows in the order in which they were written.
+ * <p>Rows are stored in parallel arrays that grow on demand. An open-addressing hash table maps keys to row numbers,
+ * and a doubly linked list keeps the rows in write order.
  */
 final class ProducerSequences {
 
     static final long ID_UNKNOWN = Long.MIN_VALUE;
 
-    /** In place of the log index of an entry row; see {@link ProducerRows}. */
+    /** Stored instead of an entry row's log index for a batch that has its own row; see {@link ProducerRows}. */
     static final long NO_ENTRY_ROW = 0;
 
     private static final int NONE = -1;
@@ -38,13 +37,13 @@ final class ProducerSequences {
     private int oldest = NONE;
     private int newest = NONE;
 
-    /** Rows that are free again, linked by {@link #older}. */
+    /** The head of the list of free rows, linked through {@link #older}. */
     private int free = NONE;
 
     private int rowsUsed;
     private int size;
 
-    /** Row number plus one; 0 is a free slot. At most half full. */
+    /** The hash table, at most half full. A slot holds a row number plus one, or 0 if it is free. */
     private int[] table = new int[2 * ROWS_MIN];
 
     ProducerSequences(long windowMillis, int rowsMax) {
@@ -52,7 +51,7 @@ final class ProducerSequences {
         this.rowsMax = rowsMax;
     }
 
-    /** One with the same bounds that remembers nothing. */
+    /** Returns a new, empty table with the same limits. */
     ProducerSequences emptied() {
         return new ProducerSequences(windowMillis, rowsMax);
     }
@@ -61,7 +60,7 @@ final class ProducerSequences {
         return size;
     }
 
-    /** The row of the key, or -1. */
+    /** Returns the row number for the producer and queue, or -1 if there is none. */
     int find(long producer, int topicId, int queueId) {
         int mask = table.length - 1;
         for (int slot = slotOf(producer, topicId, queueId); table[slot] != 0; slot = (slot + 1) & mask) {
@@ -89,7 +88,7 @@ final class ProducerSequences {
         return sequences[row];
     }
 
-    /** The newest of the producer's batches for the queue, or {@link #ID_UNKNOWN}. */
+    /** Returns the newest message id counter of the producer's batches for the queue, or {@link #ID_UNKNOWN}. */
     long idCounter(int row) {
         return idCounters[row];
     }
@@ -106,7 +105,7 @@ final class ProducerSequences {
         entryRows[row] = logIndex;
     }
 
-    /** The row that was written first, or -1. */
+    /** Returns the least recently written row, or -1 if the table is empty. */
     int oldest() {
         return oldest;
     }
@@ -139,12 +138,12 @@ final class ProducerSequences {
         return row;
     }
 
-    /** The oldest row if it can be forgotten at this time, else -1. */
+    /** Returns the oldest row if it has expired or the table is over its limit; otherwise -1. */
     int toForget(long nowMillis) {
         return size > rowsMax || (size > 0 && timesMillis[oldest] + windowMillis <= nowMillis) ? oldest : NONE;
     }
 
-    /** Looks at all rows. */
+    /** Returns the rows of a topic, by scanning all rows. */
     int[] rowsOf(int topicId) {
         return IntStream.iterate(oldest, row -> row != NONE, row -> newer[row])
                 .filter(row -> topicIds[row] == topicId)
@@ -202,7 +201,8 @@ final class ProducerSequences {
     }
 
     private int slotOf(long producer, int topicId, int queueId) {
-        // Producers are random: that is spread enough for one queue each; the product spreads their queues.
+        // Producer ids are random and so already well distributed. The multiplication spreads the queues of one
+        // producer.
         long hash = (producer ^ ((long) topicId << 32 | (queueId & 0xffff_ffffL))) * 0x9e3779b97f4a7c15L;
         return (int) (hash >>> 32) & (table.length - 1);
     }
@@ -220,7 +220,7 @@ final class ProducerSequences {
         table[slot] = row + 1;
     }
 
-    /** Closes the gap, so that no search ends too early. */
+    /** Removes a row from the hash table, and shifts later slots back so that no probe sequence is broken. */
     private void remove(int row) {
         int mask = table.length - 1;
         int gap = slotOf(row);
@@ -229,7 +229,7 @@ final class ProducerSequences {
         }
         for (int slot = (gap + 1) & mask; table[slot] != 0; slot = (slot + 1) & mask) {
             int wanted = slotOf(table[slot] - 1);
-            // It may move to the gap if the gap lies between the slot it wants and the slot it has, going round.
+            // A row may move into the gap if the gap is cyclically between its home slot and its current slot.
             if (((slot - wanted) & mask) >= ((slot - gap) & mask)) {
                 table[gap] = table[slot];
                 gap = slot;

@@ -25,28 +25,29 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * PUBLISH entries: gives each message that was not stored before the next offset of its queue, in log order.
+ * Applies PUBLISH and HOLD entries: deduplicates messages by id, and assigns each new message the next offset of its
+ * queue, or a ticket if it is pending.
  *
- * <p>Ids of the window are kept in the store as well, so that a restart does not depend on reading a minute of the log
- * again (which may be gigabytes, and damaged). One key per run in {@link Family#RECENT_IDS}: log index of the run's
- * first PUBLISH entry (8, big endian). The value is version 1 (1) and then, for each entry with a client hash: time
- * (8), queue (4), offset of the first new message (8), messages (2), new messages (2), and the hash of each new one
- * (16). An entry whose tickets have gaps has such a block for each part without one.
+ * <p>The ids in the deduplication window are also persisted, so that a restart need not reread a minute of the log,
+ * which may be gigabytes in size or corrupt. {@link Family#RECENT_IDS} has one key per apply batch: the log index of
+ * its first PUBLISH entry (8, big endian). The value is version 1 (1) and then a block for each entry with a client
+ * hash: time (8), queue (4), offset of the first new message (8), messages (2), new messages (2), and the hash of each
+ * new message (16). An entry whose tickets have gaps has one block per contiguous range.
  *
- * <p>Keys are removed at the head; {@link Family#META} keeps the first that counts, under {@code recent-ids-floor}, so
- * that opening never steps over removed ones.
+ * <p>The oldest keys are deleted first. {@link Family#META} stores the first live key under {@code recent-ids-floor},
+ * so that loading never scans over tombstones.
  */
 public final class PublishApplier implements CommandApplier {
 
-    /** How long an id is remembered, in entry time. */
+    /** The deduplication window: how long a message id is remembered, in entry time. */
     public static final long WINDOW_MILLIS = 60_000;
 
-    /** How many messages are remembered at most. */
+    /** The maximum number of messages in the deduplication window. */
     static final int IDS_MAX = 4_000_000;
 
     private static final byte[] FLOOR_KEY = "recent-ids-floor".getBytes(StandardCharsets.US_ASCII);
     private static final byte LAYOUT_VERSION = 1;
-    /** In place of a queue, for messages that wait for their time. */
+    /** Stored instead of a queue id for pending messages. */
     private static final int WAITING = -1;
 
     private static final long MARK_MILLIS = 1000;
@@ -59,11 +60,11 @@ public final class PublishApplier implements CommandApplier {
     private final FeatureLevel features;
     private RecentIds recent;
 
-    // What the current run adds to the store: see the class.
+    // The value that the current apply batch adds to the store. The class comment specifies its layout.
     private ByteBuffer ids = ByteBuffer.allocate(4096);
     private long runKey;
 
-    // Entries with ids since the start, and which of them stand under which keys: about one mark per second.
+    // The number of entries with ids since startup. The marks, about one per second, map these entries to store keys.
     private long entriesSeen;
     private final ArrayDeque<Mark> marks = new ArrayDeque<>();
 
@@ -85,7 +86,7 @@ public final class PublishApplier implements CommandApplier {
         }
     }
 
-    /** Loads what the store holds. */
+    /** Loads the persisted state from the store. */
     public PublishApplier(
             StateStore store, TopicTable topics, QueueIndex queues, WaitingMessages waiting, FeatureLevel features) {
         this(store, topics, queues, waiting, features, new RecentIds(WINDOW_MILLIS, IDS_MAX));
@@ -144,7 +145,7 @@ public final class PublishApplier implements CommandApplier {
         }
     }
 
-    /** Any thread. */
+    /** Returns the counters of stored messages, which any thread may read. */
     public StoredTotals stored() {
         return stored;
     }
@@ -188,7 +189,7 @@ public final class PublishApplier implements CommandApplier {
         return new PublishOutcome.SomeDuplicates(all);
     }
 
-    /** Messages that wait are known by their tickets, in place of offsets. */
+    /** Deduplicates and stores pending messages. The outcome contains their tickets instead of offsets. */
     private PublishOutcome hold(Hold hold, long logIndex, long entryTimeMillis) {
         PublishBatch batch = hold.messages();
         long base = WaitingMessage.ticket(logIndex, 0);
@@ -206,7 +207,7 @@ public final class PublishApplier implements CommandApplier {
         return new PublishOutcome.SomeDuplicates(Arrays.copyOf(offsets, batch.count()));
     }
 
-    /** Fills {@link #duplicate} and {@link #offsets}; returns how many are duplicates. */
+    /** Deduplicates a batch, fills {@link #duplicate} and {@link #offsets}, and returns the number of duplicates. */
     private int findDuplicates(long logIndex, PublishBatch batch, int queueId, long base, long timeMillis) {
         if (batch.clientHashHigh() == 0 && batch.clientHashLow() == 0) {
             return 0;
@@ -221,7 +222,8 @@ public final class PublishApplier implements CommandApplier {
             offsets = new long[count];
         }
         recent.expire(timeMillis);
-        // Offsets have no gaps. A ticket is the place in the entry, so that the log alone tells whose it is.
+        // Offsets have no gaps. Tickets may, because a ticket encodes the message's ordinal, so that the log alone
+        // identifies its message.
         boolean byPlace = queueId == WAITING && features.isOn(Feature.WAITING_IN_LOG);
         int duplicates = 0;
         int first = 0;
@@ -231,7 +233,8 @@ public final class PublishApplier implements CommandApplier {
             hashes.next();
             duplicate[i] = recent.find(hashes.high(), hashes.low());
             if (duplicate[i]) {
-                // A ticket is no offset, and an offset no ticket: it could name another message.
+                // Return 0 if one copy is pending and the other is not: a ticket used as an offset, or the reverse,
+                // could identify another message.
                 offsets[i] = (recent.foundQueueId() == WAITING) == (queueId == WAITING) ? recent.foundOffset() : 0;
                 duplicates++;
             } else {
@@ -251,10 +254,10 @@ public final class PublishApplier implements CommandApplier {
         return duplicates;
     }
 
-    /** Where a message is in its topic. */
+    /** The queue and offset of a message within its topic. */
     public record Slot(int queueId, long offset) {}
 
-    /** Those of messages for several queues, which are stored together or not at all, that were stored before. */
+    /** Returns the locations of those messages of an atomic send that were already stored. */
     public List<Slot> findStored(PublishBatch batch, List<Place> places, long entryTimeMillis) {
         recent.expire(entryTimeMillis);
         List<Slot> found = new ArrayList<>();
@@ -269,7 +272,10 @@ public final class PublishApplier implements CommandApplier {
         return found;
     }
 
-    /** Stores messages of which {@link #findStored} found none, in queues that exist. */
+    /**
+     * Stores the messages of an atomic send. All target queues must exist, and {@link #findStored} must have found no
+     * duplicates.
+     */
     public List<Slot> storeTogether(PublishBatch batch, List<Place> places, long logIndex, long entryTimeMillis) {
         List<Slot> slots = new ArrayList<>(batch.count());
         List<MessageIdHashes> hashes = MessageIdHashes.of(batch, places);
@@ -299,7 +305,7 @@ public final class PublishApplier implements CommandApplier {
         return slots;
     }
 
-    /** Room for the block of one entry; returns where it begins. The two counts are filled in at its end. */
+    /** Starts the id block of one entry and returns its position. {@link #endBlock} fills in the two counts. */
     private int beginBlock(long logIndex, int count, int queueId, long base, long timeMillis) {
         int needed = 1 + BLOCK_HEADER_BYTES + 16 * count;
         if (ids.remaining() < needed) {

@@ -1,9 +1,9 @@
 package io.argosy.broker.state.queue;
 
-/** What a PUBLISH entry did; offsets are by ordinal of the message in the entry. */
+/** The result of applying a publish command, with the offset of each message by its ordinal in the entry. */
 public sealed interface PublishOutcome {
 
-    /** Queue offset of the message, be it stored by this entry or by an earlier one. */
+    /** Returns the queue offset of a message, whether this entry or an earlier one stored it. */
     long offset(int ordinal);
 
     /** All messages were new. */
@@ -14,7 +14,7 @@ public sealed interface PublishOutcome {
         }
     }
 
-    /** Some messages were stored before, perhaps in other queues of the topic. */
+    /** Some messages were duplicates, whose originals may be in other queues of the topic. */
     final class SomeDuplicates implements PublishOutcome {
 
         private final long[] offsets;
@@ -29,7 +29,10 @@ public sealed interface PublishOutcome {
         }
     }
 
-    /** A compact batch that is older than what its producer had stored before; its producer no longer waits for it. */
+    /**
+     * The compact batch is older than one that its producer already stored, so the producer no longer awaits a
+     * response.
+     */
     record Overtaken() implements PublishOutcome {
         @Override
         public long offset(int ordinal) {

@@ -1,11 +1,16 @@
 package io.argosy.broker.state.queue;
 
-/** What a queue holds now: offsets from the first to before the last end. Any thread; may look into the store. */
+/**
+ * Provides the current range of readable offsets of each queue. Any thread may call it, and a call may read the store.
+ */
 public interface QueueEnds {
 
-    /** Lowest offset that can still be read; equals {@link #maxOffset} if the queue is empty. 0 for unknown queues. */
+    /**
+     * Returns the lowest readable offset. It equals {@link #maxOffset} for an empty queue, and is 0 for an unknown
+     * queue.
+     */
     long minOffset(int topicId, int queueId);
 
-    /** The offset after the last message that can be read; 0 for unknown queues. */
+    /** Returns the offset after the last readable message; 0 for an unknown queue. */
     long maxOffset(int topicId, int queueId);
 }

@@ -24,14 +24,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the messages of each queue lie in the log: one {@link IndexRow} per {@link MessageRun}, or per several runs of
- * multi-queue entries, which an {@link IndexBuffer} collects. A queue costs nothing until it is used; then three
- * numbers, which are read from the store at their first use after a restart. Written on the applier thread, read by
- * all.
+ * Maps queue offsets to log entries, like RocketMQ's ConsumeQueue. There is one {@link IndexRow} per
+ * {@link MessageRun}, except that an {@link IndexBuffer} collects several runs of multi-queue entries into one row. An
+ * unused queue costs nothing, and a used one caches three numbers, loaded lazily after a restart. The applier thread
+ * writes; any thread may read.
  *
- * <p>A trim moves one point for all queues ({@link Family#META} under {@code trim}: log index (8), time (8)); the first
- * offset of a queue follows from it, and is searched when it is needed. Keys of trimmed messages are removed a few at a
- * time with later runs; the last key of a queue stays, because it says where the queue goes on.
+ * <p>A trim moves a single trim point for all queues ({@link Family#META} under {@code trim}: log index (8), time (8)).
+ * A queue's minimum offset is derived from it on demand. Later apply batches delete the keys of trimmed messages
+ * incrementally, but keep each queue's last key, which determines its next offset.
  */
 public final class QueueIndex implements CommandApplier, QueueEnds {
 
@@ -53,21 +53,24 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
     private boolean trimChanged;
     private LongBinaryOperator trimmable = (trimmedIndex, wantedIndex) -> wantedIndex;
 
-    /** The trim as of the last entry sequenced; readers see it once they see all messages that it was to judge. */
+    /** The trim point as of the last sequenced entry. Readers see it only once they see all messages that it covers. */
     private TrimPoint sequencedTrim;
 
     private int[] touched = new int[16];
     private int touchedCount;
     private final IndexSweep sweep = new IndexSweep(this::isTrimmed);
 
-    /** Messages in entries up to the index are gone; so are those that their topic kept long enough at the time. */
+    /**
+     * The extent of a trim: messages up to the log index are deleted, as are messages that exceeded their topic's
+     * retention at the given time.
+     */
     private record TrimPoint(long logIndex, long timeMillis, long generation) {}
 
-    /** Without a value it is a deletion: of the range, or of the key if there is no range end. */
-    @SuppressWarnings("ArrayRecordComponent") // handed straight to the store, never compared
+    /** A buffered store write. Without a value, it deletes the key, or the range if it has a range end. */
+    @SuppressWarnings("ArrayRecordComponent") // only passed to the store, never compared
     private record PendingWrite(byte[] key, byte @Nullable [] value, byte @Nullable [] rangeEnd) {}
 
-    /** Loads what the store holds. */
+    /** Loads the persisted state from the store. */
     public QueueIndex(StateStore store, TopicTable topics) {
         this(store, topics, IndexBuffer.Limits.DEFAULT);
     }
@@ -99,15 +102,15 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
                 .orElse(new TrimPoint(0, 0, 0));
     }
 
-    /** Called for new messages; register before the first entry is applied. */
+    /** Registers a listener for new messages. Call it before the first entry is applied. */
     public void onAdvance(QueueListener listener) {
         listeners.add(listener);
     }
 
     /**
-     * Set before the first entry is applied.
+     * Sets the function that limits trims. Call it before the first entry is applied.
      *
-     * @param limit from the index of the last trim and the one that the next asks for, to how far that may go
+     * @param limit maps the previous trim index and the requested one to the highest index that may be trimmed
      */
     public void limitTrims(LongBinaryOperator limit) {
         trimmable = limit;
@@ -115,7 +118,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
 
     // ---- any thread ----
 
-    /** Messages that came since this replica started. */
+    /** Returns the number of messages appended since this process started. */
     public long appended() {
         return appended.sum();
     }
@@ -132,13 +135,14 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         }
         long max = maxOffset(topicId, queueId);
         long found = firstLive(topicId, queueId, Math.min(slots.floor.get(queueId), max), max, point);
-        // Two readers may write for different trims: both write lower bounds of the truth, and the higher one stays.
+        // Two readers may race with different trim points. Both compute lower bounds of the true offset, so keep the
+        // higher one.
         slots.floor.accumulateAndGet(queueId, found, Math::max);
         slots.floorGeneration.accumulateAndGet(queueId, point.generation, Math::max);
         return slots.floor.get(queueId);
     }
 
-    /** What {@link #minOffset} would be if the log were trimmed now, up to the index and with that entry time. */
+    /** Returns the value that {@link #minOffset} would have after a trim with the given log index and entry time. */
     public long minOffsetAfterTrim(int topicId, int queueId, long upToIndex, long timeMillis) {
         TrimPoint then = new TrimPoint(Math.max(trim.logIndex, upToIndex), Math.max(trim.timeMillis, timeMillis), 0);
         return firstLive(topicId, queueId, minOffset(topicId, queueId), maxOffset(topicId, queueId), then);
@@ -155,20 +159,20 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
             return known;
         }
         long stored = storedEnd(topicId, queueId);
-        // The applier may have gone on meanwhile: then its number is the newer one.
+        // If the applier has set the offset meanwhile, its value is newer and is kept.
         slots.visible.compareAndSet(queueId, UNKNOWN, stored);
         return slots.visible.get(queueId);
     }
 
     /**
-     * The runs that hold the messages from the offset on, cut to it and to the maximum, ascending and without a gap.
-     * Starts at {@link #minOffset} if the offset lies below; empty at or after {@link #maxOffset}.
+     * Returns the contiguous message runs that cover up to {@code messagesMax} messages from the offset on. A lower
+     * offset is raised to {@link #minOffset}. The result is empty at or after {@link #maxOffset}.
      */
     public List<MessageRun> locate(int topicId, int queueId, long offset, int messagesMax) {
         return locate(topicId, queueId, offset, messagesMax, Integer.MAX_VALUE);
     }
 
-    /** As {@link #locate(int, int, long, int)}, and not more runs than the maximum. */
+    /** Returns message runs as {@link #locate(int, int, long, int)} does, but at most {@code runsMax} of them. */
     public List<MessageRun> locate(int topicId, int queueId, long offset, int messagesMax, int runsMax) {
         long from = Math.max(offset, minOffset(topicId, queueId));
         long to = Math.min(maxOffset(topicId, queueId), from + messagesMax);
@@ -187,7 +191,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
             }
             return true;
         };
-        // Rows are missing if they were trimmed or deleted meanwhile.
+        // Rows may be missing if they were trimmed or deleted concurrently.
         Optional<IndexRow> first = lastRowBelow(topicId, queueId, from + 1);
         if (first.isEmpty() || collect.test(first.get())) {
             scanRows(topicId, queueId, from + 1, to, collect);
@@ -196,9 +200,8 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
     }
 
     /**
-     * The first offset whose message was stored at or after the time; {@link #maxOffset} if there is none.
-     *
-     * @param timestampMillis entry time
+     * Returns the offset of the first message stored at or after the given entry time; {@link #maxOffset} if there is
+     * none.
      */
     public long offsetAt(int topicId, int queueId, long timestampMillis) {
         long low = minOffset(topicId, queueId);
@@ -206,20 +209,20 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         return search(topicId, queueId, low, high, run -> run.timestampMillis() >= timestampMillis);
     }
 
-    /** When the message was stored; the next one that there is, if it is deleted, and empty if there is none. */
+    /** Returns the store time of the first retained message at or after the offset; empty if there is none. */
     public OptionalLong millisAt(int topicId, int queueId, long offset) {
         return locate(topicId, queueId, offset, 1).stream()
                 .mapToLong(MessageRun::timestampMillis)
                 .findFirst();
     }
 
-    /** When the newest message was stored; empty if there is none. */
+    /** Returns the store time of the queue's newest message; empty if the queue is empty. */
     public OptionalLong newestMillis(int topicId, int queueId) {
         long newest = maxOffset(topicId, queueId) - 1;
         return newest < minOffset(topicId, queueId) ? OptionalLong.empty() : millisAt(topicId, queueId, newest);
     }
 
-    /** The offset that a message of an entry got; empty if it came into no queue, or is deleted. */
+    /** Returns the queue offset of a message in a log entry; empty if it was not enqueued or has been deleted. */
     public OptionalLong offsetOf(int topicId, int queueId, long logIndex, int ordinal) {
         long end = maxOffset(topicId, queueId);
         long from = search(topicId, queueId, minOffset(topicId, queueId), end, run -> run.logIndex() >= logIndex);
@@ -237,11 +240,13 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         return OptionalLong.empty();
     }
 
-    /** The first offset whose message came with the entry or a later one; {@link #maxOffset} if there is none. */
+    /**
+     * Returns the offset of the first message stored at or after the log index; {@link #maxOffset} if there is none.
+     */
     public long offsetFrom(int topicId, int queueId, long logIndex) {
         long low = minOffset(topicId, queueId);
         long high = maxOffset(topicId, queueId);
-        // Who follows a topic asks this of all its queues again and again, and most have nothing new.
+        // Fast path: a client that tails a topic polls all of its queues, and most have no new messages.
         if (low == high
                 || lastBelow(topicId, queueId, high)
                         .filter(run -> run.logIndex() < logIndex)
@@ -251,7 +256,10 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         return search(topicId, queueId, low, high, run -> run.logIndex() >= logIndex);
     }
 
-    /** The run with the last message before the offset, cut to it; empty if there is none. */
+    /**
+     * Returns the run that contains the last retained message before the offset, truncated at the offset; empty if
+     * there is none.
+     */
     public Optional<MessageRun> before(int topicId, int queueId, long offset) {
         long first = minOffset(topicId, queueId);
         return lastBelow(topicId, queueId, offset)
@@ -259,12 +267,12 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
                 .map(run -> run.between(first, offset));
     }
 
-    /** Messages in entries up to here are gone, on all replicas; 0 before the first trim. */
+    /** Returns the log index up to which messages are deleted on all replicas; 0 before the first trim. */
     public long trimIndex() {
         return trim.logIndex;
     }
 
-    /** Differs from what it was whenever messages may have gone since; 0 if none ever did. */
+    /** Returns a counter that changes whenever messages may have been trimmed; 0 if there has been no trim. */
     public long trims() {
         return trim.generation;
     }
@@ -281,7 +289,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         return lastRowBelow(topicId, queueId, offset).map(row -> row.lastBelow(offset));
     }
 
-    /** The first run of the first row that starts at or after the offset. */
+    /** Returns the first run of the first row that starts at or after the offset. */
     private Optional<MessageRun> firstFrom(int topicId, int queueId, long offset) {
         List<MessageRun> found = new ArrayList<>(1);
         scanRows(topicId, queueId, offset, Long.MAX_VALUE, row -> {
@@ -291,7 +299,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         return found.stream().findFirst();
     }
 
-    /** The last row that starts below the offset. */
+    /** Returns the last index row that starts below the offset. */
     private Optional<IndexRow> lastRowBelow(int topicId, int queueId, long offset) {
         Optional<IndexRow> open = buffer.openRow(topicId, queueId).filter(row -> row.baseOffset() < offset);
         if (open.isPresent()) {
@@ -328,7 +336,10 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
                 .orElse(0L);
     }
 
-    /** Log index and time ascend with the offset, so that the first one alive can be searched for by halving. */
+    /**
+     * Returns the first offset that survives the trim. Binary search works because log index and time increase with the
+     * offset.
+     */
     private long firstLive(int topicId, int queueId, long floor, long max, TrimPoint point) {
         long keptSince = keptSince(topicId, point);
         Optional<MessageRun> first = runAtOrAfter(topicId, queueId, floor);
@@ -339,8 +350,9 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
     }
 
     /**
-     * The first offset in [low, high) whose run passes; high if none does. Those that pass come after those that do
-     * not. Keys may be removed meanwhile, but only of messages that are gone: what is missing counts as not passing.
+     * Binary-searches for the first offset in [low, high) whose run satisfies the monotonic predicate, and returns
+     * {@code high} if there is none. Keys of trimmed messages may be deleted concurrently, so a missing run counts as
+     * not satisfying it.
      */
     private long search(int topicId, int queueId, long low, long high, Predicate<MessageRun> passes) {
         long from = low;
@@ -363,7 +375,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
                 .orElse(high);
     }
 
-    /** Entry time of the oldest messages that the topic keeps. */
+    /** Returns the entry time before which the topic's messages exceed its retention. */
     private long keptSince(int topicId, TrimPoint point) {
         return topics.stored(topicId)
                 .map(topic ->
@@ -383,9 +395,9 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
     // ---- applier thread ----
 
     /**
-     * Appends messages of one entry to a queue of a topic that exists.
+     * Appends messages of one log entry to a queue of an existing topic.
      *
-     * @return the queue offset of the first
+     * @return the queue offset of the first message
      */
     public long append(
             TopicView topic,
@@ -399,9 +411,9 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
     }
 
     /**
-     * As the other one.
+     * Appends messages of one log entry to a queue, and returns the offset of the first.
      *
-     * @param groups hashes of message groups
+     * @param groups the hashes of their message groups
      */
     public long append(
             TopicView topic,
@@ -421,7 +433,10 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         return base;
     }
 
-    /** As {@link #append}, for one batch of a multi-queue entry. Call {@link #endEntry} after the last batch. */
+    /**
+     * Appends one batch of a multi-queue entry, and returns its first offset. Call {@link #endEntry} after the last
+     * batch.
+     */
     long appendPart(
             TopicView topic,
             int queueId,
@@ -452,7 +467,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         return base;
     }
 
-    /** The offset that the next message of the queue will get. */
+    /** Returns the offset that the next message of the queue will get. */
     public long nextOffset(TopicView topic, int queueId) {
         Slots slots = slotsOf(topic);
         if (slots.next[queueId] == UNKNOWN) {
@@ -484,7 +499,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
     @Override
     public Object sequence(Entry entry, ByteBuffer payload, long entryTimeMillis) {
         TrimLog command = TrimLog.decode(payload);
-        // Never above the entry that says so: later messages are not its business.
+        // A trim never extends past its own log entry, so it cannot delete later messages.
         long upTo = trimmable.applyAsLong(sequencedTrim.logIndex, Math.min(command.upToIndex(), entry.index()));
         sequencedTrim =
                 new TrimPoint(Math.max(sequencedTrim.logIndex, upTo), entryTimeMillis, sequencedTrim.generation + 1);
@@ -524,13 +539,13 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
 
     @Override
     public void visible() {
-        buffer.publish(); // before the offsets, which tell readers what they can find
+        buffer.publish(); // Rows must be visible before the offsets that refer to them.
         for (int i = 0; i < touchedCount; i += 2) {
             int topicId = touched[i];
             int queueId = touched[i + 1];
             Slots slots = byTopicId[topicId];
             if (slots == null) {
-                continue; // deleted later in the same run
+                continue; // The topic was deleted later in the same apply batch.
             }
             slots.touched[queueId] = false;
             long end = slots.next[queueId];
@@ -541,9 +556,9 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         }
         touchedCount = 0;
         if (trimChanged) {
-            // Not earlier: while messages of the same run are not visible yet, a search for the first offset would stop
-            // before them, although this trim covers them too. That would happen only on replicas that applied both in
-            // one run.
+            // Publish the trim point only after the offsets. Otherwise a search for the minimum offset would stop
+            // before messages of this apply batch that the trim also covers, but only on replicas that applied both in
+            // one batch.
             trimChanged = false;
             trim = sequencedTrim;
             sweep.begin();
@@ -558,26 +573,26 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         touched[touchedCount++] = queueId;
     }
 
-    // ---- slots ----
+    // ---- cached offsets ----
 
-    /** Three numbers per queue of one topic. */
+    /** The cached offsets of all queues of one topic, indexed by queue id. */
     private static final class Slots {
 
         /** The offset after the last message that readers see; {@link #UNKNOWN} until it is first needed. */
         final AtomicLongArray visible;
 
-        /** A lower bound of the first offset that can be read; exact for the trim of floorGeneration. */
+        /** A lower bound of the lowest readable offset, which is exact for the trim in {@code floorGeneration}. */
         final AtomicLongArray floor;
 
         final AtomicLongArray floorGeneration;
 
-        /** The offset after the last message sequenced, on the applier thread: next >= visible. */
+        /** The offset after the last sequenced message; applier thread only. Invariant: {@code next >= visible}. */
         final long[] next;
 
-        /** Whether the current run appended to the queue. */
+        /** Whether the current apply batch appended to the queue. */
         final boolean[] touched;
 
-        /** @param end of each queue, or {@link #UNKNOWN} */
+        /** @param end the initial end offset of every queue, or {@link #UNKNOWN} */
         Slots(int queueCount, long end) {
             visible = new AtomicLongArray(queueCount);
             floor = new AtomicLongArray(queueCount);
@@ -590,7 +605,10 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
             }
         }
 
-        /** On the applier thread, which alone writes what is not just read from the store. */
+        /**
+         * Returns a copy for more queues. Applier thread only; other threads write only values that can be reloaded
+         * from the store.
+         */
         Slots grown(int queueCount) {
             Slots more = new Slots(queueCount, UNKNOWN);
             for (int i = 0; i < next.length; i++) {
@@ -604,7 +622,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         }
     }
 
-    /** Null for queues that do not exist. */
+    /** Returns the cached offsets of the queue's topic, or null if the queue does not exist. */
     private @Nullable Slots slots(int topicId, int queueId) {
         Optional<TopicView> topic = topics.stored(topicId);
         if (topic.isEmpty() || !topic.get().hasQueue(queueId)) {
@@ -619,7 +637,10 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         return known == null ? newSlots(topic) : known;
     }
 
-    /** Under a lock, because readers ask for queues that the applier did not touch since the start. */
+    /**
+     * Creates the offset cache of a topic. It is synchronized because readers also call it, for topics that the applier
+     * has not touched since startup.
+     */
     private synchronized Slots newSlots(TopicView topic) {
         @Nullable Slots[] slots = byTopicId;
         if (topic.topicId() >= slots.length) {
@@ -627,7 +648,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         }
         Slots known = slots[topic.topicId()];
         if (known == null) {
-            // Searching for what cannot be there steps over all keys of the topic before this one, if that was deleted.
+            // A new topic has no keys, and searching for them would scan all tombstones of a deleted topic before it.
             known = new Slots(topic.queueCount(), topics.isNew(topic) ? 0 : UNKNOWN);
             slots[topic.topicId()] = known;
         }
@@ -635,7 +656,10 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         return known;
     }
 
-    /** Readers may go on with what they hold of the old ones: it is a memory of the store. */
+    /**
+     * Enlarges a topic's offset cache after queues were added. Readers may keep using the old one, because it only
+     * caches the store.
+     */
     private synchronized void topicGrows(TopicView topic) {
         @Nullable Slots[] slots = byTopicId;
         Slots known = topic.topicId() < slots.length ? slots[topic.topicId()] : null;

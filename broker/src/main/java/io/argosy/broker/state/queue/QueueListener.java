@@ -1,6 +1,9 @@
 package io.argosy.broker.state.queue;
 
-/** Hears of new messages; on the applier thread, after they can be read, once per run and queue. Only hands it over. */
+/**
+ * A listener for new messages in a queue. It is called once per queue and apply batch, after the messages become
+ * readable. It runs on the applier thread and must not block.
+ */
 @FunctionalInterface
 public interface QueueListener {
 

@@ -3,13 +3,13 @@ package io.argosy.broker.state.queue;
 import java.util.Arrays;
 
 /**
- * The ids of recently published messages, as 128-bit hashes, and where the messages went (D15). Which entries are
- * remembered depends on the log alone: the newest whose time lies less than the window back, as many as hold at most
- * {@code idsMax} messages together, whole entries. So replicas agree however they came to their state. Applier thread
- * only.
+ * The deduplication window: 128-bit hashes of recently published message ids, with each message's queue and offset
+ * (D15). It holds the newest whole log entries that are within the time window and total at most {@code idsMax}
+ * messages. The contents depend only on the log, so all replicas agree, however they reached their state. Applier
+ * thread only.
  *
- * <p>Records stand in chunks in log order, so that memory grows and shrinks with the traffic; a table with open
- * addressing maps a hash to the number of its record. 36 to 52 bytes per id.
+ * <p>Records are stored in chunks in log order, so memory use follows the traffic. An open-addressing hash table maps a
+ * hash to its record number. Each id takes 36 to 52 bytes.
  */
 final class RecentIds {
 
@@ -44,19 +44,22 @@ final class RecentIds {
         this.idsMax = idsMax;
     }
 
-    /** One with the same bounds that remembers nothing. */
+    /** Returns a new, empty window with the same limits. */
     RecentIds emptied() {
         return new RecentIds(windowMillis, idsMax);
     }
 
-    /** Forgets entries that are too old at this time. */
+    /** Evicts the log entries that are outside the time window at the given time. */
     void expire(long nowMillis) {
         while (entries.size > 0 && entries.firstTimeMillis() + windowMillis <= nowMillis) {
             forgetFirstEntry();
         }
     }
 
-    /** Looks for an id; if it is known, {@link #foundQueueId} and {@link #foundOffset} say where the message went. */
+    /**
+     * Returns whether the id is in the window. If so, {@link #foundQueueId} and {@link #foundOffset} return the
+     * original message's location.
+     */
     boolean find(long high, long low) {
         int mask = table.length - 1;
         for (int slot = (int) low & mask; table[slot] != 0; slot = (slot + 1) & mask) {
@@ -80,7 +83,9 @@ final class RecentIds {
         return foundOffset;
     }
 
-    /** Remembers an id that is not known yet; belongs to the entry that {@link #endEntry} ends. */
+    /**
+     * Adds an id that is not in the window yet. It belongs to the log entry that the next {@link #endEntry} completes.
+     */
     void add(long high, long low, int queueId, long offset) {
         int record = (firstRecord + recordCount) & NUMBER_MASK;
         int at = record & (CHUNK_RECORDS - 1);
@@ -101,9 +106,11 @@ final class RecentIds {
     }
 
     /**
-     * @param messageCount all messages of the entry, duplicates too: what is remembered must not depend on what was
-     *     known
-     * @param added ids added since the entry before
+     * Completes a log entry, and evicts the oldest entries if the window is over its limit.
+     *
+     * @param messageCount the number of messages in the entry, including duplicates, so that eviction does not depend
+     *     on the window's earlier contents
+     * @param added the number of ids added since the previous entry
      */
     void endEntry(long timeMillis, int messageCount, int added) {
         entries.add(timeMillis, messageCount, added);
@@ -117,7 +124,7 @@ final class RecentIds {
         return recordCount;
     }
 
-    /** How many entries were forgotten since the start; they go in the order they came. */
+    /** Returns the number of log entries evicted since startup. Entries are evicted in log order. */
     long forgottenEntries() {
         return forgottenEntries;
     }
@@ -204,7 +211,7 @@ final class RecentIds {
         table[slot] = record + 1;
     }
 
-    /** Empties the record's slot and moves later records up that had probed past it. */
+    /** Frees the record's hash table slot, and shifts back later records that had probed past it. */
     private void release(int record, long low) {
         int mask = table.length - 1;
         int gap = (int) low & mask;
@@ -230,7 +237,7 @@ final class RecentIds {
         }
     }
 
-    /** Marks of the remembered entries: time, messages, records. A ring that grows with the traffic. */
+    /** A growable ring buffer with the time, message count and record count of each log entry in the window. */
     private static final class EntryMarks {
 
         private static final int LENGTH_MIN = 16;

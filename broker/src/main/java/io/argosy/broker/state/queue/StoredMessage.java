@@ -4,22 +4,22 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * A message of the log.
+ * A message read from the log.
  *
- * @param bytes of an apache.rocketmq.v2.Message; a view of the entry, which it keeps in memory while it is held, or,
- *     out of a compact batch, bytes of its own
- * @param timestampMillis entry time
+ * @param bytes the serialized apache.rocketmq.v2.Message. It may be a view that keeps the whole log entry in memory; a
+ *     message from a compact batch has its own bytes
+ * @param timestampMillis the entry time of the message's log entry
  * @param targetGroup the consumer group that the message was redriven to; empty if it is for all groups
  */
 public record StoredMessage(
         long offset, ByteBuffer bytes, long timestampMillis, long logIndex, int ordinal, Optional<String> targetGroup) {
 
-    /** A message for all consumer groups. */
+    /** Creates a message that all consumer groups may receive. */
     public StoredMessage(long offset, ByteBuffer bytes, long timestampMillis, long logIndex, int ordinal) {
         this(offset, bytes, timestampMillis, logIndex, ordinal, Optional.empty());
     }
 
-    /** Whether the message may be delivered to the consumer group. */
+    /** Returns whether the message may be delivered to the consumer group. */
     public boolean isFor(String group) {
         return targetGroup.isEmpty() || targetGroup.get().equals(group);
     }

@@ -2,7 +2,10 @@ package io.argosy.broker.state.queue;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** What an applier has stored since the process started; duplicates do not count. Any thread may read. */
+/**
+ * Counts the messages and bytes that an applier has stored since the process started, excluding duplicates. Any thread
+ * may read.
+ */
 public final class StoredTotals {
 
     private final LongAdder messages = new LongAdder();
@@ -17,7 +20,7 @@ public final class StoredTotals {
         return messages.sum();
     }
 
-    /** Of the entries that brought them. */
+    /** Returns the total size of the log entries that stored the messages. */
     public long bytes() {
         return bytes.sum();
     }

@@ -4,14 +4,17 @@ import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.message.SystemFields;
 import java.nio.ByteBuffer;
 
-/** Hashes of the tags, or of the message groups, of the messages of one entry; 0 for none. */
+/**
+ * Provides the tag hash, or the message group hash, of each message in a log entry. The hash is 0 if the message has
+ * none.
+ */
 @FunctionalInterface
 public interface TagHashes {
 
-    /** No message has one; told without looking at each. */
+    /** Indicates that no message has a hash. Callers compare by identity to avoid checking each message. */
     TagHashes NONE = ordinal -> 0;
 
-    /** Those of the message groups. */
+    /** Computes the message group hashes of a batch. */
     static TagHashes ofGroups(PublishBatch batch) {
         int[] hashes = new int[batch.count()];
         ByteBuffer bytes = batch.encode();
@@ -23,6 +26,6 @@ public interface TagHashes {
         return ordinal -> hashes[ordinal];
     }
 
-    /** @param ordinal of the message in the entry */
+    /** Returns the hash of the message with this ordinal in the log entry. */
     int tagHash(int ordinal);
 }

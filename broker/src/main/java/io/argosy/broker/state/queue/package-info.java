@@ -1,12 +1,13 @@
 /**
- * Queue offsets and where in the log their messages lie. A queue is a key range of {@link
- * io.argosy.broker.state.queue.QueueIndex}; the layout of its values is that of {@link io.argosy.broker.state.queue.MessageRun}.
- * Offsets are dense, assigned on the applier thread and equal on all replicas. {@link
- * io.argosy.broker.state.queue.PublishApplier} and {@link io.argosy.broker.state.queue.CompactApplier} decide, in log order, which
- * messages are new. Knows log indexes and ordinals, no file positions, and nothing of consumers.
+ * Queue offsets and their mapping to log entries. A queue is a key range of
+ * {@link io.argosy.broker.state.queue.QueueIndex}, with values in the layout of
+ * {@link io.argosy.broker.state.queue.MessageRun}. Offsets have no gaps, are assigned on the applier thread, and are
+ * the same on all replicas. {@link io.argosy.broker.state.queue.PublishApplier} and
+ * {@link io.argosy.broker.state.queue.CompactApplier} deduplicate messages in log order. The package deals in log
+ * indexes and ordinals, not in file positions or consumers.
  *
- * <p>Log index and time ascend with the queue offset: first offsets are found by halving. A message that waits before
- * it reaches its queue must therefore reach it by an entry of its own.
+ * <p>Log index and entry time increase with the queue offset, which binary searches rely on. A pending message must
+ * therefore be enqueued by a new log entry.
  */
 @NullMarked
 package io.argosy.broker.state.queue;

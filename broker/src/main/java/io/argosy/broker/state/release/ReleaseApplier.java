@@ -21,23 +21,26 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** RELEASE entries: messages get their place in a queue if their cause still holds, and the cause ends with that. */
+/**
+ * Applies RELEASE entries: if the command's precondition still holds, enqueues its messages and atomically applies the
+ * accompanying state change.
+ */
 public final class ReleaseApplier implements CommandApplier {
 
-    /** What became of an entry. */
+    /** The result of applying a RELEASE entry. */
     public enum Outcome {
         DONE,
-        /** Another entry came first, or this one is a repetition. */
+        /** The precondition no longer holds, because another entry came first or this entry is a duplicate. */
         NO_CAUSE,
         NO_SUCH_QUEUE,
-        /** Some of the messages were stored before, and others not: nothing is done. */
+        /** An atomic send was not applied, because only some of its messages were duplicates. */
         SOME_STORED
     }
 
     /**
-     * What became of messages that were sent together.
+     * The result of an atomic send.
      *
-     * @param slots of each message, stored now or before; empty if the outcome is not DONE
+     * @param slots the location of each message, whether stored now or earlier; empty unless the outcome is DONE
      */
     public record Placed(Outcome outcome, List<Slot> slots) {}
 
@@ -49,9 +52,9 @@ public final class ReleaseApplier implements CommandApplier {
     private final FeatureLevel features;
 
     /**
-     * Holds nothing of its own.
+     * Creates the applier, which has no state of its own.
      *
-     * @param published knows what was stored lately
+     * @param published the applier that deduplicates and stores the messages of atomic sends
      */
     public ReleaseApplier(
             TopicTable topics,
@@ -87,7 +90,7 @@ public final class ReleaseApplier implements CommandApplier {
         if (release.cause() instanceof Release.Due due) {
             return deliver(due, batch, topic, entry.index(), entryTimeMillis);
         }
-        // A letter in a deleted topic would be lost with it, and its message is acknowledged.
+        // Reject a deleted target topic: the source message would be acknowledged, and its copy lost with the topic.
         if (topic.isEmpty() || topic.get().isDeleted()) {
             return Outcome.NO_SUCH_QUEUE;
         }
@@ -98,7 +101,7 @@ public final class ReleaseApplier implements CommandApplier {
         return Outcome.DONE;
     }
 
-    /** All or nothing: it is decided before anything changes. */
+    /** Applies an atomic send. All checks run before any state changes, so it takes effect entirely or not at all. */
     private Placed together(Release.Together together, PublishBatch batch, long logIndex, long entryTimeMillis) {
         List<Slot> before = published.findStored(batch, together.places(), entryTimeMillis);
         if (before.size() == batch.count()) {
@@ -123,7 +126,10 @@ public final class ReleaseApplier implements CommandApplier {
                 .isPresent();
     }
 
-    /** Nothing waits for a topic that is gone for good. One that can come back gets what was promised. */
+    /**
+     * Enqueues the messages that are still pending. Messages for a purged topic are dropped. A soft-deleted topic still
+     * receives them, because it may be restored.
+     */
     private Outcome deliver(
             Release.Due due, PublishBatch batch, Optional<TopicView> topic, long logIndex, long entryTimeMillis) {
         int first = 0;
@@ -140,7 +146,8 @@ public final class ReleaseApplier implements CommandApplier {
 
     private void append(
             TopicView topic, PublishBatch batch, int first, int count, long logIndex, long entryTimeMillis) {
-        // Before that level, messages that come back to their topic had no part in its order, on no replica.
+        // Below this feature level, no replica indexed the message groups of messages that return to their topic, so
+        // they were not ordered.
         TagHashes groups =
                 topic.isFifo() && features.isOn(Feature.TOGETHER) ? TagHashes.ofGroups(batch) : TagHashes.NONE;
         queues.append(topic, batch.queueId(), logIndex, first, count, entryTimeMillis, batch::tagHash, groups);

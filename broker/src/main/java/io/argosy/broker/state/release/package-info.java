@@ -1,6 +1,7 @@
 /**
- * Messages that get their place in a queue because something ended: a wait, a transaction, the last attempt of a
- * consumer group. The end and the messages are one entry of the log.
+ * Enqueues messages atomically with the event that causes it: the end of a delay, a transaction commit, dead-lettering,
+ * a redrive or an atomic send. One log entry holds both the event and the messages, and
+ * {@link io.argosy.broker.state.release.ReleaseApplier} applies it on the applier thread.
  */
 @NullMarked
 package io.argosy.broker.state.release;

@@ -15,24 +15,35 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The settings that operators gave to topics and consumer groups here, as commands that copy them into another broker
- * group. Any thread.
+ * Synchronizes topic and consumer group settings between broker groups. It exports the local settings as pages of copy
+ * commands, and decides which commands from another broker group to apply here. Any thread may call it.
  */
 public record ChangedSettings(TopicTable topics, AppliedProgress groups) {
-    /** The settings of a consumer group have less than 4 KiB. */
+    /** The maximum size of a page, given that the settings of one consumer group take less than 4 KiB. */
     public static final int PAGE_BYTES_MAX = 8 << 20;
 
     static final int PAGE = 2000;
 
-    /** @param next after which the next page begins; empty if this is the last */
+    /**
+     * One page of copy commands.
+     *
+     * @param next the cursor for the next page; empty on the last page
+     */
     public record Page(List<Command> copies, String next) {}
 
-    /** Differs after each change of settings since this replica started. Read it before the pages. */
+    /**
+     * Returns a counter that changes with each settings change since this process started. Read it before reading the
+     * pages.
+     */
     public long revision() {
         return topics.settingsChanges() + groups.settingsChanges();
     }
 
-    /** @param after empty for the first page */
+    /**
+     * Returns one page of the local settings as copy commands.
+     *
+     * @param after the cursor from the previous page; empty for the first page
+     */
     public Page page(String after) {
         Stream<Map.Entry<String, Command>> ofGroups = groups.groups().stream()
                 .map(name -> new ConfigureGroup(0, name, groups.settings(name), true))
@@ -51,14 +62,16 @@ public record ChangedSettings(TopicTable topics, AppliedProgress groups) {
     }
 
     /**
-     * The command of another group's page for the log of this one; empty if it would change nothing here.
+     * Converts a copy command from another broker group into a command to propose here; empty if it would change
+     * nothing.
      *
-     * @throws IllegalArgumentException if this program does not know all that it says
+     * @throws IllegalArgumentException if the copy contains a setting that this version does not support
      */
     public Optional<Command> news(ByteBuffer copy, long nowMillis) {
         if (Command.kindOf(copy) == Command.Kind.CONFIGURE) {
             ConfigureTopic theirs = ConfigureTopic.decode(copy);
-            // The hour begins here: this group may have been away while it passed in the others.
+            // The retention grace period starts now, because this broker group may have been offline while it elapsed
+            // in the others.
             TopicSettings settings = theirs.settings().keeping(OldRetention.forAnHour(nowMillis));
             return topics.topic(theirs.name())
                     .filter(own -> theirs.settings().isNewerThan(own.shared()))
@@ -70,7 +83,7 @@ public record ChangedSettings(TopicTable topics, AppliedProgress groups) {
                 : Optional.empty();
     }
 
-    /** Returns whether every replica here can apply the copy. The other broker group may have a higher feature level. */
+    /** Returns whether every local replica can apply the copy, whose source may have a higher feature level. */
     public boolean isSupported(Command copy) {
         return !(copy instanceof ConfigureGroup group)
                 || group.settings().ackTimeout().isEmpty()

@@ -13,13 +13,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** The newest settings that the group has seen. Changed on the applier thread, read by all. */
+/** This broker group's latest copy of the cluster-wide settings. The applier thread writes; any thread may read. */
 public final class SharedSettings implements CommandApplier {
 
-    /** What came of a proposal. */
+    /** The result of applying a REPLACE_SETTINGS command. */
     public enum Outcome {
         TAKEN,
-        /** The group has newer ones, or others than those that were changed. */
+        /** The broker group has newer settings, or the change was based on another version. */
         OUTDATED
     }
 
@@ -30,7 +30,7 @@ public final class SharedSettings implements CommandApplier {
     private boolean changed;
     private boolean untold;
 
-    /** Loads what the store holds. */
+    /** Loads the persisted state from the store. */
     public SharedSettings(StateStore store) {
         reload(store);
     }
@@ -42,12 +42,12 @@ public final class SharedSettings implements CommandApplier {
         tell();
     }
 
-    /** Empty until something was set. */
+    /** Returns the current cluster-wide settings; empty if none were ever set. */
     public Optional<ReplaceSettings> current() {
         return current;
     }
 
-    /** Runs the action after each change, on the applier thread. */
+    /** Registers an action that runs on the applier thread after each change. */
     public void onChange(Runnable action) {
         listeners.add(action);
     }

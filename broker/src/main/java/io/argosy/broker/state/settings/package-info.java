@@ -1,10 +1,10 @@
 /**
- * What the whole cluster shares, as this broker group has it. One group, the home, takes the changes; the others copy
- * them. In {@code META} under {@code settings}: the last REPLACE_SETTINGS command that changed something, as it lies in
- * the log.
+ * This broker group's copy of the cluster-wide settings. One broker group, the <i>home</i>, accepts changes, and the
+ * others copy them. The last effective REPLACE_SETTINGS command is stored verbatim in {@code META} under
+ * {@code settings}.
  *
- * <p>Settings of topics and consumer groups have no home, and lie with their subjects: see {@link
- * io.argosy.broker.state.settings.ChangedSettings}.
+ * <p>Topic and consumer group settings have no home, and are stored with their topic or group.
+ * {@link io.argosy.broker.state.settings.ChangedSettings} synchronizes them.
  */
 @NullMarked
 package io.argosy.broker.state.settings;

@@ -21,9 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the broker group replicates. Each kind of command has its {@link CommandApplier}; this class keeps the order:
- * all entries of a run are sequenced in memory, then one batch with the applied index goes to the store, then readers
- * see it (D9). Entry time is the leader's stamp, clamped to never go back, and is part of the state
+ * The Raft state machine of a broker group. It dispatches each command to the {@link CommandApplier} of its kind. It
+ * applies a batch of entries in three steps: sequence all entries in memory, write the changes and the applied index to
+ * the store atomically, and make them visible to readers (D9).
+ *
+ * <p>The entry time is the leader's timestamp, clamped so that it never decreases. It is part of the state
  * ({@link Family#META} under {@code entry-time}).
  */
 public final class BrokerStateMachine implements StateMachine {
@@ -43,7 +45,7 @@ public final class BrokerStateMachine implements StateMachine {
     private long appliedIndex;
     private long storedTimeMillis;
     private final RunResults results = new RunResults();
-    /** What the newest run changed, while the store has no room for it. */
+    /** The changes of the latest apply batch, kept for a retry while the disk is full. */
     private Optional<StateStore.Batch> unwritten = Optional.empty();
 
     private volatile boolean full;
@@ -51,8 +53,8 @@ public final class BrokerStateMachine implements StateMachine {
     private volatile long unflushedBytes;
 
     /**
-     * @param appliers were built on the same store; asked in this order in each stage, so topics come before what
-     *     depends on them
+     * @param appliers the appliers, all built on the same store. Each step calls them in this order, so the topic table
+     *     must precede the appliers that depend on it
      */
     public BrokerStateMachine(StateStore store, List<CommandApplier> appliers) {
         this.store = store;
@@ -102,25 +104,28 @@ public final class BrokerStateMachine implements StateMachine {
         return store.checkFileAfter(name);
     }
 
-    /** Any thread. */
+    /** Returns the applied index of the state that would survive a crash. Any thread may call it. */
     @Override
     public long durableAppliedIndex() {
         return store.durableAppliedIndex();
     }
 
-    /** Time of the newest applied entry, milliseconds since 1970; never goes back. Any thread. */
+    /**
+     * Returns the time of the latest applied entry in epoch milliseconds, which never decreases. Any thread may call
+     * it.
+     */
     public long entryTimeMillis() {
         return entryTimeMillis;
     }
 
-    /** Bytes of log applied since the last {@link #flush}. Any thread. */
+    /** Returns the number of log bytes applied since the last {@link #flush}. Any thread may call it. */
     public long unflushedBytes() {
         return unflushedBytes;
     }
 
     /**
-     * Makes what is applied durable; takes as long as the disk takes. Not on the applier thread: applying goes on. On a
-     * full disk nothing becomes durable, and {@link #hasRoom} says so until a later call succeeds.
+     * Makes the applied state durable. It blocks on disk I/O, so the applier thread must not call it. If the disk is
+     * full, nothing becomes durable, and {@link #hasRoom} returns false until a later call succeeds.
      */
     public void flush() {
         long flushing = unflushedBytes;
@@ -139,7 +144,10 @@ public final class BrokerStateMachine implements StateMachine {
         return !full;
     }
 
-    /** What waits in the oldest file of the log may be more than the room that a full log has left. */
+    /**
+     * Returns whether the command frees log space. That includes KEEP, because the pending messages in the oldest log
+     * file may exceed the free space of a full log.
+     */
     @Override
     public boolean makesRoom(ByteBuffer payload) {
         byte kind = payload.hasRemaining() ? payload.get(payload.position()) : 0;
@@ -191,7 +199,10 @@ public final class BrokerStateMachine implements StateMachine {
         runListeners.forEach(listener -> listener.accept(entries));
     }
 
-    /** Stages one and two of {@link CommandApplier}: done once for each run, however often the store must be asked. */
+    /**
+     * Runs the sequence and index steps of {@link CommandApplier}. They run once per apply batch, even if the store
+     * write is retried.
+     */
     private StateStore.Batch changesOf(List<Entry> entries) {
         results.begin(appliedIndex + 1);
         for (Entry entry : entries) {
@@ -237,22 +248,25 @@ public final class BrokerStateMachine implements StateMachine {
     }
 
     /**
-     * What the entry led to. Only for its proposer, which is told right after the run that holds it, on the same
-     * thread.
+     * Returns the result of applying an entry of the latest apply batch. Only the entry's proposer may call it, on the
+     * applier thread right after that batch.
      *
-     * @param type what the {@link CommandApplier} returns for this kind of command
+     * @param type the type that the {@link CommandApplier} returns for this kind of command
      */
     public <R> R result(long logIndex, Class<R> type) {
         return type.cast(results.of(logIndex));
     }
 
-    /** Told of each run of entries once readers see it, on the applier thread. */
+    /**
+     * Registers a listener that is called on the applier thread with each batch of entries, once readers can see it.
+     */
     public void onApplied(Consumer<List<Entry>> listener) {
         runListeners.add(listener);
     }
 
     /**
-     * @param index of the first entry that is read from the log again, although it was applied; without this none is
+     * Sets the supplier of the lowest applied log index that is still read from the log. By default, no applied entry
+     * is needed.
      */
     public void readsFrom(LongSupplier index) {
         readFrom = index;
@@ -263,7 +277,7 @@ public final class BrokerStateMachine implements StateMachine {
         return readFrom.getAsLong();
     }
 
-    /** Told of each role change, in a turn of the raft loop; must not wait for anything, only pass it on. */
+    /** Registers a listener for Raft role changes. It runs on the Raft loop and must not block. */
     public void onRoleChange(Consumer<RoleChange> listener) {
         roleListeners.add(listener);
     }

@@ -6,36 +6,42 @@ import java.nio.ByteBuffer;
 import java.util.Set;
 
 /**
- * The rules of some kinds of command inside the state machine. Deterministic: reads the entry, the time it is given and
- * replicated state, nothing else (R59). All methods run on the applier thread. The constructor loads what the store
- * holds; every entry after {@link StateStore#appliedIndex()} comes (again) through {@link #sequence}.
+ * Applies certain kinds of command within the state machine. An applier is deterministic: it reads only the entry, the
+ * entry time and replicated state (R59). All methods run on the applier thread. The constructor loads the persisted
+ * state, and every entry after {@link StateStore#appliedIndex()} is then replayed through {@link #sequence}.
  */
 public interface CommandApplier {
 
-    /** Of commands whose proposer learns all from the fact that they were applied. */
+    /** The result of a command whose proposer only needs to know that it was applied. */
     Object NO_RESULT = new Object();
 
     Set<Command.Kind> kinds();
 
     /**
-     * The state was replaced as a whole by that of another replica: forgets what is in memory and loads what the store
-     * holds. Between two runs.
+     * Discards the in-memory state and reloads it, after the store was restored from a snapshot. Called between apply
+     * batches.
      */
     void reload(StateStore store);
 
     /**
-     * Stage one: changes memory, in commit order.
+     * Step one: applies an entry to the in-memory state. Entries arrive in commit order.
      *
-     * @param payload position to limit is the whole payload of the entry, header included; read-only
-     * @param entryTimeMillis time of the entry: the leader's clock, clamped to never go back
-     * @return the entry's result, for its proposer, which knows the type
-     * @throws RuntimeException stops the replica; for bytes that no version of the broker could have proposed
+     * @param payload the entry's whole payload including its header, from position to limit; read-only
+     * @param entryTimeMillis the leader's timestamp of the entry, clamped so that it never decreases
+     * @return the result for the entry's proposer, which knows its type
+     * @throws RuntimeException for bytes that no broker version could have proposed; this stops the replica
      */
     Object sequence(Entry entry, ByteBuffer payload, long entryTimeMillis);
 
-    /** Stage two: writes what the run changed; once per run, after all of its entries were sequenced. */
+    /**
+     * Step two: adds the in-memory changes to the store batch. Called once per apply batch, after all of its entries
+     * were sequenced.
+     */
     void index(StateStore.Batch batch);
 
-    /** The batch is in the store: let readers see it and wake those that wait. Proposers are answered after this. */
+    /**
+     * Step three: makes the changes visible and wakes waiting readers, once the batch is in the store. Proposers get
+     * their results after this.
+     */
     default void visible() {}
 }

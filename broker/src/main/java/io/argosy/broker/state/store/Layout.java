@@ -3,17 +3,18 @@ package io.argosy.broker.state.store;
 import java.nio.charset.StandardCharsets;
 
 /**
- * By this number each version of the program tells whether it can open a state, in its folder or in a snapshot, before
- * it touches anything. It stands in {@link StateStore.Family#META}, four bytes, big endian; not there means 1.
+ * The layout version of the state. Before it changes anything, a broker checks this number to tell whether it can open
+ * a state directory or snapshot. It is stored in {@link StateStore.Family#META} as four bytes, big endian; absent means
+ * 1.
  */
 public final class Layout {
 
-    /** The highest one that this program opens; it opens all below as well. */
+    /** The highest layout version that this broker can open. It can also open all lower versions. */
     public static final int KNOWN = 14;
 
     private Layout() {}
 
-    /** Where it stands. */
+    /** Returns the key under which the layout version is stored. */
     public static byte[] key() {
         return "layout".getBytes(StandardCharsets.US_ASCII);
     }

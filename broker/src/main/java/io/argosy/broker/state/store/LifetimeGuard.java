@@ -3,16 +3,17 @@ package io.argosy.broker.state.store;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
- * Keeps threads away from native memory that is being freed. Every use of the database runs between {@link #enter}
- * and {@link #exit}; closing and restoring run between {@link #enterExclusively} and {@link #exitExclusively}.
+ * Prevents threads from using RocksDB's native memory while it is being freed. Every use of the database runs between
+ * {@link #enter} and {@link #exit}; closing and restoring run between {@link #enterExclusively} and
+ * {@link #exitExclusively}.
  *
- * <p>This is a lock and not a queue because readers are many and must not wait for each other. Uses may nest.
+ * <p>This is a lock and not a task queue, because many readers must proceed concurrently. Uses may nest.
  */
 final class LifetimeGuard {
 
     private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
 
-    /** Never goes back to false. Set before the database is freed. */
+    /** Whether the store is closed. It is set before the database is freed, and is never reset. */
     private volatile boolean closed;
 
     /**
@@ -33,8 +34,8 @@ final class LifetimeGuard {
     }
 
     /**
-     * Whether a long use must {@link #exit} and {@link #enter} again, because a close or a restore is waiting. A nested
-     * use cannot release the lock, so it leaves a restore to the outermost one.
+     * Returns whether a long operation must {@link #exit} and {@link #enter} again, because a close or restore is
+     * waiting. A nested operation cannot release the lock, so only the outermost one yields to a restore.
      */
     boolean mustYield() {
         return closed || (lock.hasQueuedThreads() && lock.getReadHoldCount() == 1);
@@ -50,9 +51,10 @@ final class LifetimeGuard {
     }
 
     /**
-     * Waits until no other thread uses the database.
+     * Acquires exclusive access, waiting until no other thread uses the database.
      *
-     * @throws IllegalStateException if this thread uses it, as a scan's visitor does: it would wait for itself
+     * @throws IllegalStateException if this thread is using the database, as in a scan's visitor, because that would
+     *     deadlock
      */
     void enterExclusively() {
         if (lock.getReadHoldCount() > 0) {

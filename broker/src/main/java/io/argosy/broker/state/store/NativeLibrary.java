@@ -11,8 +11,8 @@ import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
 
 /**
- * RocksDB's native library, which is unpacked into a folder and loaded from there. First choice is a folder beside the
- * store. Where the disk is full, or mounted {@code noexec}, the temporary folder does as well.
+ * Unpacks and loads RocksDB's native library. It prefers a directory next to the store, and falls back to the temporary
+ * directory if that disk is full or mounted {@code noexec}.
  */
 final class NativeLibrary {
 
@@ -22,10 +22,11 @@ final class NativeLibrary {
     private NativeLibrary() {}
 
     /**
-     * Does nothing if it is loaded.
+     * Loads the library, unless it is already loaded.
      *
-     * @throws NoRoomException if the disks of both folders are full, or one is and the other is of no use
-     * @throws UnsatisfiedLinkError if no folder will do for another reason; says why, and what to do
+     * @throws NoRoomException if both directories are unusable and at least one is on a full disk
+     * @throws UnsatisfiedLinkError if both directories are unusable for other reasons; the message gives the causes and
+     *     the fix
      */
     static void load(Path besideStore) {
         NativeLibrary library = new NativeLibrary();
@@ -53,7 +54,7 @@ final class NativeLibrary {
         try {
             Path folder = Files.createTempDirectory("argosy-native-");
             boolean loaded = loadFrom(folder);
-            // The process does not need the file any more once it is loaded, and after a kill it would stay for ever.
+            // Delete the file now: it is not needed once loaded, and would be left behind if the process were killed.
             StateFolder.deleteAll(folder);
             return loaded;
         } catch (IOException e) {

@@ -58,18 +58,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state in RocksDB, without a log of its own: the Raft log is the write-ahead log (R40). All families are flushed
- * as one, so that what a crash leaves is the state at one applied index, which is stored in {@link Family#META} with
- * each batch. Every error is thrown, and the applier stops the replica.
+ * The RocksDB implementation of the state store. RocksDB's write-ahead log is disabled, because the Raft log serves
+ * that purpose (R40). All column families are flushed atomically, so a crash leaves the state as of one applied index,
+ * which each batch stores in {@link Family#META}. Every error is thrown, and the applier then stops the replica.
  *
- * <p>Every call that touches the database passes the {@link LifetimeGuard}, so no order of shutdown can reach freed
- * memory.
+ * <p>Every database call goes through the {@link LifetimeGuard}, so no shutdown order can access freed memory.
  */
 public final class RocksStateStore implements StateStore {
 
     private static final byte[] APPLIED_KEY = "applied-index".getBytes(StandardCharsets.US_ASCII);
 
-    /** After a message that says what is damaged. */
+    /** The recovery advice that is appended to an error message about corruption that cannot be repaired. */
     private static final String WAY_OUT =
             "It cannot be rebuilt from the log or from another replica: restore the data directory"
                     + " from a backup, or start with an empty one";
@@ -77,17 +76,21 @@ public final class RocksStateStore implements StateStore {
     private static final int BLOOM_BITS = 10;
     private static final int OPEN_FILES_MAX = 256;
 
-    /** The rate is chosen so that pending compactions take this many seconds, or fewer at the lowest rate. */
+    /**
+     * The target duration of pending compactions, from which the rate limit is computed. At the minimum rate they
+     * finish sooner.
+     */
     private static final int COMPACTION_SECONDS = 10;
 
     private static final long COMPACTION_BYTES_PER_SECOND_MIN = 4 << 20;
     /**
-     * During a flush: RocksDB has one limit for flushes and compactions, and a writer may have to wait for the flush.
+     * The rate limit during a flush. It is high because RocksDB shares one limit between flushes and compactions, and a
+     * writer may be waiting for the flush.
      */
     private static final long UNPACED_BYTES_PER_SECOND = 1 << 30;
 
     private static final int COMPACTION_REFILL_MICROS = 10_000;
-    /** What a compaction works out between two rests. */
+    /** The number of bytes that a compaction writes between two pauses of the rate limiter. */
     private static final int COMPACTION_STEP_BYTES = 64 << 10;
 
     private static final long DELAYED_WRITE_BYTES_PER_SECOND = 16 << 20;
@@ -120,7 +123,7 @@ public final class RocksStateStore implements StateStore {
         this.damage = damage;
         Cache cache = own(new LRUCache(memoryBytes, 2));
         WriteBufferManager writeBuffers = own(new WriteBufferManager(memoryBytes / 2, cache));
-        // Threads that answer calls have priority over compactions; see also paceCompactions.
+        // Request threads have priority over compactions; see also paceCompactions.
         Env.getDefault().lowerThreadPoolCPUPriority(Priority.LOW);
         this.compactionPace = own(new RateLimiter(UNPACED_BYTES_PER_SECOND, COMPACTION_REFILL_MICROS));
         this.dbOptions = own(new DBOptions())
@@ -139,7 +142,7 @@ public final class RocksStateStore implements StateStore {
                 .setBytesPerSync(1 << 20)
                 .setRateLimiter(compactionPace)
                 .setWritableFileMaxBufferSize(COMPACTION_STEP_BYTES)
-                .setDelayedWriteRate(DELAYED_WRITE_BYTES_PER_SECOND) // else that of the pace
+                .setDelayedWriteRate(DELAYED_WRITE_BYTES_PER_SECOND) // default: the rate limiter's rate
                 .setListeners(List.of(flushListener));
         BlockBasedTableConfig table = new BlockBasedTableConfig()
                 .setBlockCache(cache)
@@ -196,14 +199,17 @@ public final class RocksStateStore implements StateStore {
     }
 
     /**
-     * Called before any flush, those that RocksDB begins by itself too: the log must be durable as far as the state is
-     * about to be (D3). On RocksDB's thread.
+     * Sets an action that runs on a RocksDB thread before every flush, including automatic ones. The action must make
+     * the log durable up to the state being flushed (D3).
      */
     public void beforeFlush(Runnable action) {
         beforeFlush = action;
     }
 
-    /** Runs on RocksDB's threads without the guard: closing the database waits for them. */
+    /**
+     * Handles flush events on RocksDB's threads. It needs no guard, because closing the database waits for those
+     * threads.
+     */
     private final class FlushListener extends AbstractEventListener {
 
         FlushListener() {
@@ -222,7 +228,7 @@ public final class RocksStateStore implements StateStore {
         }
     }
 
-    /** RocksDB's own family is not used. */
+    /** Maps the opened handles to their column families, and closes the handle of RocksDB's unused default family. */
     private static void name(List<ColumnFamilyHandle> opened, Map<Family, ColumnFamilyHandle> byFamily) {
         opened.get(0).close();
         Iterator<ColumnFamilyHandle> inOrder = opened.subList(1, opened.size()).iterator();
@@ -232,20 +238,20 @@ public final class RocksStateStore implements StateStore {
     }
 
     /**
-     * Opens or creates the store; the state is the one of the last flush before the process ended.
+     * Opens or creates the store. Its state is that of the last flush before the process ended.
      *
-     * @param memoryBytes budget of block cache and write buffers together
-     * @throws StateStoreException if RocksDB can't open the folder
+     * @param memoryBytes the combined memory budget of the block cache and the write buffers
+     * @throws StateStoreException if RocksDB cannot open the directory
      */
     public static RocksStateStore open(Path folder, long memoryBytes) {
         return open(new StateFolder(folder, step -> {}), memoryBytes);
     }
 
     /**
-     * As {@link #open(Path, long)}; a folder that is damaged, or was found damaged in an earlier life, is set aside,
-     * and the state begins empty.
+     * Opens the store as {@link #open(Path, long)} does. If the directory is corrupt, or a previous process found it
+     * corrupt, it is moved aside and the state starts empty.
      *
-     * @throws StateStoreException also if it is damaged and cannot be rebuilt
+     * @throws StateStoreException if the directory cannot be opened, or is corrupt and cannot be rebuilt
      */
     public static RocksStateStore open(Path folder, long memoryBytes, StateDamage damage) {
         return open(new StateFolder(folder, step -> {}), memoryBytes, damage);
@@ -297,7 +303,10 @@ public final class RocksStateStore implements StateStore {
                 why);
     }
 
-    /** Its files are not what was written, or are gone; not: a full disk, a lock, a newer version. */
+    /**
+     * Returns whether the error means corrupt or missing files, as opposed to a full disk, a lock conflict or a newer
+     * format.
+     */
     private static boolean isDamage(RocksDBException e) {
         Status status = e.getStatus();
         if (status == null) {
@@ -305,13 +314,16 @@ public final class RocksStateStore implements StateStore {
         }
         return switch (status.getCode()) {
             case Corruption, NotFound -> true;
-            // A missing file: RocksDB has a code for it that its Java classes do not know.
+            // A missing file has a RocksDB subcode that the Java binding reports as Undefined.
             case IOError -> status.getSubCode() == Status.SubCode.Undefined;
             default -> false;
         };
     }
 
-    /** RocksDB keeps what it could not write, and writes again by itself within seconds of there being room. */
+    /**
+     * Returns whether the error means a full disk. RocksDB keeps the unwritten data, and retries by itself within
+     * seconds once space is free.
+     */
     private static boolean isFullDisk(RocksDBException e) {
         return e.getStatus() != null && e.getStatus().getSubCode() == Status.SubCode.NoSpace;
     }
@@ -325,7 +337,10 @@ public final class RocksStateStore implements StateStore {
         return isFullDisk(e) ? new DiskFullException(message) : new IOException(message, e);
     }
 
-    /** Damage stops the replica: the rest of the files can't be trusted, and the next start rebuilds them. */
+    /**
+     * Converts a RocksDB error into the exception to throw. Corruption also stops the replica, because no file can be
+     * trusted; the next start rebuilds the state.
+     */
     private RuntimeException failed(String what, RocksDBException e) {
         if (isFullDisk(e)) {
             return new NoRoomException(what + ": " + e.getMessage());
@@ -448,7 +463,7 @@ public final class RocksStateStore implements StateStore {
         }
     }
 
-    /** An iterator that met an error looks like one that met the end. */
+    /** Throws if the iterator stopped because of an error, which otherwise looks like the end of the range. */
     private void checkEnd(Family family, RocksIterator iterator) {
         try {
             iterator.status();
@@ -501,8 +516,9 @@ public final class RocksStateStore implements StateStore {
     }
 
     /**
-     * Compactions of all replicas come together, because their states are the same: unpaced, they take the processors
-     * from calls for seconds. Their low priority is not enough where the kernel gives each session its share.
+     * Adjusts the compaction rate limit to the pending work. All replicas have the same state and so compact at the
+     * same time, which would starve requests of CPU for seconds. Low thread priority is not enough where the kernel
+     * shares CPU time between sessions.
      */
     private void paceCompactions(RocksDB database) {
         long pendingBytes;
@@ -515,7 +531,7 @@ public final class RocksStateStore implements StateStore {
         compactionPace.setBytesPerSecond(Math.max(COMPACTION_BYTES_PER_SECOND_MIN, pendingBytes / COMPACTION_SECONDS));
     }
 
-    /** Of flushes and compactions now. */
+    /** Returns the current rate limit of flushes and compactions. */
     long paceBytesPerSecond() {
         guard.enter();
         try {
@@ -530,7 +546,10 @@ public final class RocksStateStore implements StateStore {
         return appliedIndex;
     }
 
-    /** Read from the files alone: without a log of its own, RocksDB leaves memory aside for such a read. */
+    /**
+     * Reads the applied index from the table files only. With the write-ahead log disabled, such a read skips the
+     * memtables.
+     */
     @Override
     public long durableAppliedIndex() {
         guard.enter();
@@ -556,7 +575,7 @@ public final class RocksStateStore implements StateStore {
         return liveFiles().values().stream().mapToLong(LiveFileMetaData::size).sum();
     }
 
-    /** By name; files of all families lie in one folder. */
+    /** Returns the live table files by name. Names are unique, because all column families share one directory. */
     private SortedMap<String, LiveFileMetaData> liveFiles() {
         guard.enter();
         try {
@@ -581,7 +600,7 @@ public final class RocksStateStore implements StateStore {
     }
 
     private CheckedFile check(String name, long sizeBytes) {
-        guard.enter(); // A file that a restore is replacing would look damaged.
+        guard.enter(); // Without the guard, a file that a restore is replacing would look corrupt.
         try (Options options = new Options();
                 SstFileReader reader = new SstFileReader(options)) {
             reader.open(files.path().resolve(name).toString());
@@ -589,12 +608,12 @@ public final class RocksStateStore implements StateStore {
             return new CheckedFile(name, sizeBytes, Optional.empty());
         } catch (RocksDBException e) {
             if (!liveFiles().containsKey(name)) {
-                return new CheckedFile(name, sizeBytes, Optional.empty()); // dropped meanwhile
+                return new CheckedFile(name, sizeBytes, Optional.empty()); // deleted concurrently
             }
             if (damage.canBeRebuilt().getAsBoolean()) {
                 report(new StateStoreException("table file " + name + " is corrupt: " + e.getMessage(), e));
             }
-            // A state that cannot be rebuilt goes on serving what is undamaged.
+            // A state that cannot be rebuilt keeps serving its intact data.
             return new CheckedFile(name, sizeBytes, Optional.of(e.getMessage() + ". " + WAY_OUT));
         } finally {
             guard.exit();
@@ -602,7 +621,8 @@ public final class RocksStateStore implements StateStore {
     }
 
     /**
-     * A checkpoint: table files are linked, not copied. Opened once, so that what is handed out is known to be whole.
+     * Writes a RocksDB checkpoint, which hard-links the table files. The checkpoint is verified and opened once, so
+     * that only intact snapshots are sent.
      */
     @Override
     public long snapshot(Path target) throws IOException {
@@ -618,7 +638,10 @@ public final class RocksStateStore implements StateStore {
         return indexOf(metaOf(target, APPLIED_KEY));
     }
 
-    /** What others take over must be what was written; they would find the same damage, and ask here again. */
+    /**
+     * Verifies the checksums of a snapshot's table files. Otherwise a follower would detect the corruption, and request
+     * the same snapshot again.
+     */
     private void requireSound(Path copy) throws IOException {
         try (Stream<Path> listed = Files.list(copy)) {
             for (Path file :
@@ -637,7 +660,7 @@ public final class RocksStateStore implements StateStore {
 
     private static byte @Nullable [] metaOf(Path copy, byte[] key) throws IOException {
         List<ColumnFamilyHandle> opened = new ArrayList<>();
-        // Options of their own: a look at a copy must not take part in this store's memory budget or write its log.
+        // Use separate options, so that reading a snapshot uses neither this store's memory budget nor its info log.
         try (DBOptions options = new DBOptions()
                         .setInfoLogLevel(InfoLogLevel.FATAL_LEVEL)
                         .setMaxOpenFiles(16);
@@ -665,7 +688,10 @@ public final class RocksStateStore implements StateStore {
         }
     }
 
-    /** A crash in between leaves an empty store, which is restored again: see {@link StateFolder}. */
+    /**
+     * Replaces the state with a snapshot. A crash midway leaves an empty store, which is then restored again; see
+     * {@link StateFolder}.
+     */
     @Override
     public void restore(Path source) throws IOException {
         requireKnownLayout(metaOf(source, Layout.key()));
@@ -698,7 +724,7 @@ public final class RocksStateStore implements StateStore {
         }
     }
 
-    /** Does not flush: what is not durable is replayed. RocksDB's objects ignore a second close. */
+    /** Closes the store without flushing, because the log replays whatever is not durable. Closing twice is safe. */
     @Override
     public void close() {
         guard.markClosed();

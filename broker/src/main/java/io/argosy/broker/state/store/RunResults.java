@@ -3,13 +3,13 @@ package io.argosy.broker.state.store;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What the entries of the newest run led to, each with the index after that of the one before. Applier thread only. */
+/** The results of the log entries in the latest apply batch, by log index. Applier thread only. */
 final class RunResults {
 
     private final List<Object> results = new ArrayList<>();
     private long firstIndex;
 
-    /** Those of the run before are not asked for any more. */
+    /** Starts a new apply batch, and discards the results of the previous one. */
     void begin(long firstIndex) {
         results.clear();
         this.firstIndex = firstIndex;

@@ -6,16 +6,16 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * What becomes of a state whose files are damaged: it is never served. A start that finds it sets the folder aside and
- * begins with an empty state, which the log or a snapshot of a peer fills again; a running replica notes it for its
- * next start and stops.
+ * The policy for corrupt state store files. At startup, a corrupt directory is moved aside, and the state is rebuilt
+ * from the log or a peer's snapshot. A running replica records the corruption for its next start, and stops. Corrupt
+ * data is never served.
  *
- * @param canBeRebuilt whether log or peers have all that the state is made of. Any thread
- * @param clock names the folder that is set aside
- * @param onDamage stops the replica; called once, on the thread that came across the damage
+ * @param canBeRebuilt whether the log or the peers have everything needed to rebuild the state; called on any thread
+ * @param clock the source of the timestamp in the name of the moved directory
+ * @param onDamage stops the replica; called once, on the thread that detected the corruption
  */
 public record StateDamage(BooleanSupplier canBeRebuilt, InstantSource clock, Consumer<StateStoreException> onDamage) {
 
-    /** For a store without replicas: damage is an error, and no folder is set aside. */
+    /** The policy for a store without replicas: corruption is an error, and the directory is left in place. */
     public static final StateDamage REFUSED = new StateDamage(() -> false, () -> Instant.EPOCH, e -> {});
 }

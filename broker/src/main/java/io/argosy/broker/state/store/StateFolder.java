@@ -18,9 +18,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The folder of a database that can be replaced as a whole. While it is, a mark lies beside it: a process that died in
- * the middle left files of two states, which no database can open. Its next start finds the mark, empties the folder
- * and is restored again, from the snapshot that is kept until then.
+ * The state store's directory, with crash-safe replacement by a snapshot. A marker file exists next to it during the
+ * replacement, because a crash midway leaves files of two states that cannot be opened. The next start finds the marker
+ * and empties the directory, and the state is restored again from the snapshot, which is kept until then.
  */
 final class StateFolder {
 
@@ -36,7 +36,7 @@ final class StateFolder {
     private final Path damage;
     private final Steps steps;
 
-    /** Told after each step, so that a test can end there. */
+    /** A hook that is called after each file system step, so that tests can simulate a crash there. */
     @FunctionalInterface
     interface Steps {
         void done(String step) throws IOException;
@@ -54,7 +54,7 @@ final class StateFolder {
         return folder;
     }
 
-    /** Empties the folder if it is neither the old state nor the new one. */
+    /** Cleans up after a crash: empties the directory if a replacement was interrupted. */
     void recover() throws IOException {
         Files.createDirectories(folder);
         if (Files.exists(mark)) {
@@ -63,11 +63,11 @@ final class StateFolder {
             Files.deleteIfExists(damage);
         }
         if (filesOf(folder).isEmpty()) {
-            Files.deleteIfExists(damage); // set aside by a start that died
+            Files.deleteIfExists(damage); // A previous start moved the directory aside and then crashed.
         }
     }
 
-    /** Notes for the next start that files are damaged. Any thread. */
+    /** Durably records that the files are corrupt, for the next start. Any thread may call it. */
     synchronized void noteDamage(String what) throws IOException {
         try (FileChannel channel = FileChannel.open(damage, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             channel.write(StandardCharsets.UTF_8.encode(what));
@@ -76,16 +76,16 @@ final class StateFolder {
         sync(parent);
     }
 
-    /** What an earlier life noted. */
+    /** Returns the description of the corruption that a previous process recorded; empty if there is none. */
     Optional<String> notedDamage() throws IOException {
         return Files.exists(damage) ? Optional.of(Files.readString(damage)) : Optional.empty();
     }
 
     /**
-     * Moves the folder away, so that it can still be examined, and begins an empty one. Only the newest such folder is
-     * kept. A process that dies in the middle does it again at its next start, or finds an empty folder.
+     * Moves the corrupt directory aside for later inspection, and creates an empty one. Only the newest moved directory
+     * is kept. After a crash midway, the next start repeats the move or finds an empty directory.
      *
-     * @return where it is now
+     * @return the new path of the corrupt directory
      */
     Path setAside(Instant now) throws IOException {
         for (Path older : filesOf(parent)) {
@@ -113,7 +113,10 @@ final class StateFolder {
         Files.delete(folder);
     }
 
-    /** The old database is closed; the new one can be opened afterwards, then {@link #replaced} ends it. */
+    /**
+     * Replaces the directory's files with those of a snapshot. The old database must be closed. Open the new one
+     * afterwards, and then call {@link #replaced}.
+     */
     void replaceBy(Path source) throws IOException {
         if (!Files.exists(mark)) {
             Files.createFile(mark);
@@ -149,14 +152,14 @@ final class StateFolder {
         }
     }
 
-    /** Table files, which never change, are linked; the rest is copied, so that the source stays as it is. */
+    /** Hard-links a table file, which is immutable, and copies any other file, so that the source never changes. */
     private static void bring(Path from, Path to) throws IOException {
         if (name(from).endsWith(".sst") || name(from).endsWith(".blob")) {
             try {
                 Files.createLink(to, from);
                 return;
             } catch (UnsupportedOperationException | FileSystemException e) {
-                // A file system without links, or another one than the source's: a copy does as well.
+                // Fall back to copying if the file system has no hard links, or differs from the source's.
             }
         }
         Files.copy(from, to);

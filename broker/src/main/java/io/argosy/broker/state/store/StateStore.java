@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.function.BiPredicate;
 
 /**
- * Ordered byte maps, changed atomically together with the applied index. RocksDB in production, an ordered map in the
- * simulator. One thread writes; reads from any thread see whole batches.
+ * A sorted key-value store whose changes are written atomically with the applied index. Production uses RocksDB, and
+ * the simulator uses an in-memory map. One thread writes; readers on any thread see only whole batches.
  *
  * <p>Any thread may close the store at any time. Calls that need the data then throw {@link StoreClosedException}.
  */
@@ -22,7 +22,7 @@ public interface StateStore extends AutoCloseable {
         GROUPS("groups"),
         QUEUE_INDEX("queue-index"),
         PROGRESS("progress"),
-        /** Ids of recently published messages, consumed at its head. */
+        /** The ids of recently published messages, for deduplication. The oldest keys are deleted first. */
         RECENT_IDS("recent-ids"),
         /** The newest compact batch of each producer, per queue. */
         PRODUCERS("producers");
@@ -41,57 +41,61 @@ public interface StateStore extends AutoCloseable {
     Optional<byte[]> get(Family family, byte[] key);
 
     /**
-     * Visits keys in [from, to) in unsigned byte order until the visitor returns false.
+     * Visits the keys in [from, to) in unsigned byte order, until the visitor returns false.
      *
-     * @param visitor gets key and value; the arrays are its own
+     * @param visitor receives each key and value, and may keep or modify the arrays
      */
     void scan(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
 
-    /** As {@link #scan}, in descending order from the greatest key below {@code to}. */
+    /** Visits keys as {@link #scan} does, but in descending order from the greatest key below {@code to}. */
     void scanBackwards(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
 
     Batch newBatch();
 
     /**
-     * Applies the batch and the applied index as one; visible on return, durable after {@link #flush} (R40).
+     * Writes the batch and the applied index atomically. They are visible on return, and durable after {@link #flush}
+     * (R40).
      *
      * @throws NoRoomException if the disk is full; nothing has changed, and the same batch may be written later
      */
     void write(Batch batch, long appliedIndex);
 
     /**
-     * Makes everything written so far durable, all families at one applied index.
+     * Makes all writes so far durable, with all column families at the same applied index.
      *
-     * @throws NoRoomException if the disk is full; what was written stays readable, and may be flushed later
+     * @throws NoRoomException if the disk is full; the writes stay readable, and may be flushed later
      */
     void flush();
 
-    /** Of the last write. */
+    /** Returns the applied index of the last write. */
     long appliedIndex();
 
-    /** Of the last state that survives a crash now. */
+    /** Returns the applied index of the state that would survive a crash now. */
     long durableAppliedIndex();
 
     /**
-     * Writes a consistent copy into a folder that does not exist yet; others go on using the store.
+     * Writes a consistent snapshot into a directory that does not exist yet. Other threads can keep using the store.
      *
-     * @return the applied index of the copy
+     * @return the applied index of the snapshot
      */
     long snapshot(Path folder) throws IOException;
 
     /**
-     * Replaces everything by the copy, durably; the folder stays as it is. On the thread that writes; readers on other
-     * threads wait. A scan in progress pauses, and continues after its last key in the new state. A failure leaves the
-     * store closed, unless the copy was rejected before anything changed.
+     * Durably replaces the whole state with a snapshot, leaving the snapshot's directory unchanged. Only the writer
+     * thread may call it, and readers wait meanwhile. A scan in progress pauses, and continues after its last key in
+     * the new state. A failure leaves the store closed, unless the snapshot was rejected before anything changed.
      */
     void restore(Path folder) throws IOException;
 
-    /** Of the files that hold the durable state, about. */
+    /** Returns the approximate size of the files that hold the durable state. */
     default long durableBytes() {
         return 0;
     }
 
-    /** As {@link io.argosy.raft.StateMachine#checkFileAfter}. Any thread. */
+    /**
+     * Verifies the checksums of the next file by name; see {@link io.argosy.raft.StateMachine#checkFileAfter}. Any
+     * thread may call it.
+     */
     default Optional<CheckedFile> checkFileAfter(String name) {
         return Optional.empty();
     }

@@ -1,7 +1,7 @@
 package io.argosy.broker.state.store;
 
 /**
- * The store failed: the replica must stop, because state and applied index can no longer be trusted to move together.
+ * Thrown when the state store fails. The replica must stop, because its state may no longer match its applied index.
  */
 public final class StateStoreException extends RuntimeException {
 

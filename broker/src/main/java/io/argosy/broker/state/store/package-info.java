@@ -1,7 +1,8 @@
 /**
- * The state machine: {@link io.argosy.broker.state.store.BrokerStateMachine} runs commands in log order through memory
- * (sequence) and into the {@link io.argosy.broker.state.store.StateStore} (index). Knows no kind of command: their rules are
- * {@link io.argosy.broker.state.store.CommandApplier}s in the packages they belong to. Written by the applier thread alone.
+ * The core of the state machine. {@link io.argosy.broker.state.store.BrokerStateMachine} applies commands in log order,
+ * first in memory and then to the {@link io.argosy.broker.state.store.StateStore}. The logic of each command is in a
+ * {@link io.argosy.broker.state.store.CommandApplier} in the package that owns its data. Only the applier thread
+ * writes.
  */
 @NullMarked
 package io.argosy.broker.state.store;

@@ -11,15 +11,21 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Whether the broker group serves, is leaving or is gone. A part of {@link TopicTable}, because routes change with it.
- * Changed on the applier thread, read by all. In {@link Family#META} under {@code stage}: the command that changed it
- * last.
+ * Tracks whether the broker group is serving, leaving or gone. It is part of {@link TopicTable}, because the stage
+ * affects routes. The applier thread writes; any thread may read. The last effective command is stored in
+ * {@link Family#META} under {@code stage}.
+ *
+ * <p>CONFIGURE commands switch between SERVING and LEAVING. GONE is final, and is reached only from LEAVING, by the
+ * entry right after the one at which the group was found empty.
  */
 public final class GroupStage {
     private static final byte[] KEY = "stage".getBytes(StandardCharsets.US_ASCII);
     private static final ConfigureBrokerGroup FIRST = new ConfigureBrokerGroup(0, Stage.SERVING, 0);
 
-    /** Clients ask for routes every 30 s, and brokers of other groups hear of a change a few seconds later. */
+    /**
+     * The time for a stage change to reach all clients. They refresh routes every 30 s, and other broker groups learn
+     * of a change a few seconds late.
+     */
     private static final long ROUTES_MILLIS = Duration.ofSeconds(35).toMillis();
 
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -34,12 +40,15 @@ public final class GroupStage {
         return last.stage();
     }
 
-    /** From when on the routes of clients tell the stage, since 1970. */
+    /** Returns the time, in epoch milliseconds, by which the routes of all clients reflect the current stage. */
     public long knownMillis() {
         return last.timestampMillis() + ROUTES_MILLIS;
     }
 
-    /** Runs the action after each change, on the applier thread, when {@link Topics#version} has risen. */
+    /**
+     * Registers an action that runs on the applier thread after each stage change, once {@link Topics#version} has
+     * increased.
+     */
     public void onChange(Runnable action) {
         listeners.add(action);
     }
@@ -52,7 +61,7 @@ public final class GroupStage {
         changed = !last.equals(before);
     }
 
-    /** @return whether the stage is another one now */
+    /** Applies the command if its transition is allowed, and returns whether the stage changed. */
     boolean change(ConfigureBrokerGroup command, long logIndex) {
         boolean mayGo = now() == Stage.LEAVING && logIndex == command.emptyAtIndex() + 1;
         if (now() == Stage.GONE || now() == command.stage() || (command.stage() == Stage.GONE && !mayGo)) {

@@ -3,10 +3,10 @@ package io.argosy.broker.state.topic;
 import java.time.Duration;
 
 /**
- * What new topics are like.
+ * The default settings of new topics.
  *
  * @param autoCreate whether the first message to an unknown topic creates it, and with how many queues
- * @param retention how long their messages are kept at least
+ * @param retention the minimum time for which messages are retained
  */
 public record TopicDefaults(Topics.AutoCreate autoCreate, Duration retention) {
     public static final TopicDefaults DEFAULT = new TopicDefaults(Topics.AutoCreate.DEFAULT, Duration.ofDays(3));

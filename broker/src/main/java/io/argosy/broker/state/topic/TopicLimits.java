@@ -4,19 +4,19 @@ import io.argosy.broker.state.command.CreateTopic;
 import java.time.Duration;
 import java.util.Optional;
 
-/** What a topic may be like when it is created: the same for the configuration and for the admin call. */
+/** The valid ranges of a new topic's queue count and retention, for both the configuration and the admin API. */
 public final class TopicLimits {
 
     public static final int QUEUES_MIN = 1;
     public static final int QUEUES_MAX = CreateTopic.QUEUE_COUNT_MAX;
-    /** Shorter than the time between looks for what to remove would promise what is not kept. */
+    /** The shortest retention. A value below the interval of the retention check could not be enforced. */
     public static final Duration RETENTION_MIN = Duration.ofMinutes(1);
 
     public static final Duration RETENTION_MAX = Duration.ofDays(3660);
 
     private TopicLimits() {}
 
-    /** What is wrong, for people; empty if nothing is. */
+    /** Validates a queue count and a retention, and returns an error message; empty if both are valid. */
     public static Optional<String> problem(int queueCount, Duration retention) {
         if (queueCount < QUEUES_MIN || queueCount > QUEUES_MAX) {
             return Optional.of("a topic must have " + QUEUES_MIN + " to " + QUEUES_MAX + " queues, not " + queueCount);

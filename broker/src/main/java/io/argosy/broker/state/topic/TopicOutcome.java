@@ -1,21 +1,24 @@
 package io.argosy.broker.state.topic;
 
-/** What an entry did that is about a topic. */
+/** The result of applying a command that creates, alters or deletes a topic. */
 public sealed interface TopicOutcome {
 
     record Created(TopicView topic) implements TopicOutcome {}
 
-    /** Nothing changed: the name is taken. */
+    /** Nothing changed, because a topic with this name already exists. */
     record Exists(TopicView topic) implements TopicOutcome {}
 
-    /** Nothing changed: the group has {@link TopicTable#GROUP_QUEUES_MAX} queues, or is gone. */
+    /**
+     * Nothing changed, because the broker group would exceed {@link TopicTable#GROUP_QUEUES_MAX} queues or has been
+     * removed.
+     */
     record TooManyQueues() implements TopicOutcome {}
 
-    /** With its settings as they are now. */
+    /** The settings command was applied, and {@code topic} has the resulting settings. */
     record Altered(TopicView topic) implements TopicOutcome {}
 
     record Deleted(TopicView topic) implements TopicOutcome {}
 
-    /** Nothing changed: no such topic. */
+    /** Nothing changed, because the topic does not exist. */
     record Missing(String name) implements TopicOutcome {}
 }

@@ -41,20 +41,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The topics of the group. Changed by entries on the applier thread, read by all. Ids count up from 1 and are never
- * reused, so that what is left of a deleted topic cannot pass for a new one's.
+ * The topics of the broker group. The applier thread writes; any thread may read. Topic ids start at 1 and are never
+ * reused, so leftover data of a deleted topic cannot be mistaken for a new topic's.
  *
- * <p>A topic that is deleted for a day keeps its row and its queues. Only {@link #stored}, {@link #deleted} and {@link
- * #retentions} know it; to all others it is as one that is gone.
+ * <p>A soft-deleted topic keeps its row and its queues. Only {@link #stored}, {@link #deleted} and {@link #retentions}
+ * include it; all other methods treat it as nonexistent.
  *
- * <p>In {@link Family#TOPICS} under the id (4, big endian): version 1 (1), queue count (4), retention in milliseconds
- * (8), name (UTF-8, the rest); version 2 has {@link TopicSettings} before the name, and is written only where they say
- * something. In {@link Family#META} under {@code topics}: next id (4), version of the table (8), queues
- * of all topics (8).
+ * <p>A topic is stored in {@link Family#TOPICS} under its id (4, big endian): version 1 (1), queue count (4), retention
+ * in milliseconds (8), name (UTF-8, the rest). Version 2 has {@link TopicSettings} before the name, and is written only
+ * for non-default settings. {@link Family#META} stores under {@code topics}: next id (4), version of the table (8),
+ * total queue count (8).
  */
 public final class TopicTable implements Topics, CommandApplier {
 
-    /** Memory and route bytes are bounded by this. */
+    /** The maximum number of queues in a broker group, which bounds memory use and the size of routes. */
     public static final long GROUP_QUEUES_MAX = 4_000_000;
 
     private static final byte[] COUNTERS_KEY = "topics".getBytes(StandardCharsets.US_ASCII);
@@ -66,7 +66,7 @@ public final class TopicTable implements Topics, CommandApplier {
     private final ConcurrentHashMap<String, TopicView> byName = new ConcurrentHashMap<>();
     private volatile @Nullable TopicView[] byId = new @Nullable TopicView[16];
     private final GroupStage stage = new GroupStage();
-    /** Those of {@link #byId} that are deleted. */
+    /** The soft-deleted topics, ordered by restore deadline. They are also in {@link #byId}. */
     private final NavigableSet<TopicView> deleted = new ConcurrentSkipListSet<>(
             Comparator.comparingLong(TopicView::deletedUntilMillis).thenComparingInt(TopicView::topicId));
 
@@ -80,7 +80,7 @@ public final class TopicTable implements Topics, CommandApplier {
     private int deletedCount;
     private long sequencedVersion;
     private final List<Change> pending = new ArrayList<>();
-    /** Ids of topics whose rows are written again, or deleted, after this run. */
+    /** The ids of the topics whose rows the current apply batch must rewrite or delete. */
     private final Set<Integer> unwritten = new LinkedHashSet<>();
 
     private final List<Consumer<Change>> listeners = new CopyOnWriteArrayList<>();
@@ -89,7 +89,7 @@ public final class TopicTable implements Topics, CommandApplier {
     private final List<SpreadListener> spreadListeners = new CopyOnWriteArrayList<>();
     private final List<ReturnListener> returnListeners = new CopyOnWriteArrayList<>();
 
-    /** Loads what the store holds. */
+    /** Loads the persisted state from the store. */
     public TopicTable(StateStore store) {
         load(store);
         stage.visible();
@@ -128,7 +128,7 @@ public final class TopicTable implements Topics, CommandApplier {
         return Optional.ofNullable(topicOrNull(topicId));
     }
 
-    /** Deleted topics that can come back; first the one whose day ends first. */
+    /** Returns the soft-deleted topics, earliest restore deadline first. */
     public Stream<TopicView> deleted() {
         return deleted.stream();
     }
@@ -138,12 +138,17 @@ public final class TopicTable implements Topics, CommandApplier {
         return topicId > 0 && topicId < ids.length ? ids[topicId] : null;
     }
 
-    /** Whether the topic was created since the store was loaded, so that what was loaded has nothing of it. */
+    /**
+     * Returns whether the topic was created after the store was loaded, so that the loaded state has no data for it.
+     */
     public boolean isNew(TopicView topic) {
         return topic.topicId() >= loadedIdsEnd;
     }
 
-    /** The shortest and the longest retention of all stored topics at that time; empty if there is none. */
+    /**
+     * Returns the shortest and longest effective retention of all stored topics at the given time; empty if there are
+     * no topics.
+     */
     public Optional<RetentionRange> retentions(long millis) {
         Duration shortest = null;
         Duration longest = null;
@@ -159,10 +164,13 @@ public final class TopicTable implements Topics, CommandApplier {
                 : Optional.of(new RetentionRange(shortest, longest));
     }
 
-    /** Retentions of topics lie between these. */
+    /** The shortest and the longest retention among the topics. */
     public record RetentionRange(Duration shortest, Duration longest) {}
 
-    /** Topics that refuse new messages rather than lose unread ones; looks at all of them. */
+    /**
+     * Returns the topics that reject new messages instead of deleting unread ones when the log is full. Scans all
+     * topics.
+     */
     public List<TopicView> refusing() {
         return byName.values().stream()
                 .filter(topic -> topic.whenFull() == WhenFull.REFUSE)
@@ -176,7 +184,7 @@ public final class TopicTable implements Topics, CommandApplier {
                 .toList();
     }
 
-    /** Topics whose settings have a time, sorted by name; looks at all of them. */
+    /** Returns the topics whose settings have a modification time, sorted by name. Scans all topics. */
     public List<TopicView> changed() {
         return byName.values().stream()
                 .filter(topic -> topic.changedMillis() != 0)
@@ -184,7 +192,10 @@ public final class TopicTable implements Topics, CommandApplier {
                 .toList();
     }
 
-    /** Rises after {@link #changed} has got something new, while this replica runs. */
+    /**
+     * Returns a counter that increases after the result of {@link #changed} gains a topic or new settings. It restarts
+     * with the process.
+     */
     public long settingsChanges() {
         return settingsChanges.get();
     }
@@ -199,7 +210,7 @@ public final class TopicTable implements Topics, CommandApplier {
         return stage.now();
     }
 
-    /** More about {@link #stage}. */
+    /** Returns the tracker of the broker group's lifecycle stage, which offers more detail than {@link #stage}. */
     public GroupStage stages() {
         return stage;
     }
@@ -210,36 +221,44 @@ public final class TopicTable implements Topics, CommandApplier {
     }
 
     /**
-     * Called with the id of each topic that is gone for good, in log order, on the applier thread while it
-     * sequences: for other parts of the replicated state. Register before the first entry is applied.
+     * Registers a listener for the id of each purged topic, for use by other appliers. It is called in log order on the
+     * applier thread, while the entry is sequenced. Register it before the first entry is applied.
      */
     public void onDelete(IntConsumer listener) {
         deleteListeners.add(listener);
     }
 
-    /** As {@link #onDelete}, for each topic that gets more queues: with its new settings, before readers see them. */
+    /**
+     * Registers a listener for each topic that gains queues. It receives the new settings before readers see them,
+     * under the rules of {@link #onDelete}.
+     */
     public void onGrow(Consumer<TopicView> listener) {
         growListeners.add(listener);
     }
 
-    /** Hears of a topic that lies in other broker groups already. */
+    /** A listener for a topic that is extended from other broker groups to this one. */
     @FunctionalInterface
     public interface SpreadListener {
         void created(int topicId, int queueCount, List<SpreadTopic.Reader> readers, long entryTimeMillis);
     }
 
-    /** As {@link #onDelete}, for each topic that is spread to this broker group. */
+    /**
+     * Registers a listener for each topic that is extended to this broker group, under the rules of {@link #onDelete}.
+     */
     public void onSpread(SpreadListener listener) {
         spreadListeners.add(listener);
     }
 
-    /** Hears of a deleted topic that comes back. */
+    /** A listener for a soft-deleted topic that is restored. */
     @FunctionalInterface
     public interface ReturnListener {
         void returned(int topicId, boolean renamed, long entryTimeMillis);
     }
 
-    /** As {@link #onDelete}, for each topic that comes back; before readers see it. */
+    /**
+     * Registers a listener for each restored topic. It is called before readers see the topic, under the rules of
+     * {@link #onDelete}.
+     */
     public void onReturn(ReturnListener listener) {
         returnListeners.add(listener);
     }
@@ -247,7 +266,8 @@ public final class TopicTable implements Topics, CommandApplier {
     // ---- applier thread ----
 
     /**
-     * Listeners hear of the topics that differ, under the newest version; in between they may be told once too often.
+     * Reloads the topics after a snapshot restore. Listeners are notified of each topic that differs, with the newest
+     * table version, and may get a redundant notification.
      */
     @Override
     public void reload(StateStore store) {
@@ -304,7 +324,10 @@ public final class TopicTable implements Topics, CommandApplier {
                 : delete(DeleteTopic.decode(payload));
     }
 
-    /** A group that is gone has no topics: so no message that comes later is stored and acknowledged. */
+    /**
+     * Changes the broker group's stage. Reaching GONE purges all topics, so that no later message is stored and
+     * acknowledged.
+     */
     private Stage change(ConfigureBrokerGroup command, long logIndex) {
         if (stage.change(command, logIndex)) {
             if (stage.now() == Stage.GONE) {
@@ -376,7 +399,10 @@ public final class TopicTable implements Topics, CommandApplier {
         pending.add(new Change.Created(topic, ++sequencedVersion));
     }
 
-    /** Ends the oldest deleted topics until so many more queues fit; ends none if that would not be enough. */
+    /**
+     * Purges the oldest soft-deleted topics until the additional queues fit. Returns false and purges nothing if they
+     * cannot fit.
+     */
     private boolean makeRoom(int more) {
         long excess = queues + more - GROUP_QUEUES_MAX;
         if (excess > 0
@@ -424,7 +450,7 @@ public final class TopicTable implements Topics, CommandApplier {
                 0);
         if (more > 0) {
             queues += more;
-            // Before readers see that there are more.
+            // Notify the other appliers before readers see the new queues.
             growListeners.forEach(listener -> listener.accept(after));
         }
         put(after);
@@ -460,7 +486,7 @@ public final class TopicTable implements Topics, CommandApplier {
         return new TopicOutcome.Deleted(topic);
     }
 
-    /** For good. */
+    /** Deletes the topic permanently. */
     private void end(TopicView topic) {
         unlist(topic);
         byId[topic.topicId()] = null;
@@ -584,7 +610,7 @@ public final class TopicTable implements Topics, CommandApplier {
                 .array();
     }
 
-    /** What is not as it is with most. */
+    /** Returns the topic's non-default settings, for its stored row. */
     private static TopicSettings settings(TopicView topic) {
         return new TopicSettings(
                 Optional.of(topic.whenFull()).filter(value -> value != WhenFull.DELETE_OLDEST),

@@ -11,16 +11,17 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * A topic as applied here; immutable.
+ * An immutable snapshot of a topic, as applied on this replica.
  *
- * @param topicId assigned at creation, never reused in the group
- * @param retention how long messages are kept at least
- * @param whenFull what happens when the log is full and some of them are unread
- * @param groupQueues how many queues message groups are spread over, 0 for all: a group never moves to a queue that was
- *     added, because its older messages would then be overtaken
- * @param changedMillis of {@link #shared}, see {@link io.argosy.broker.state.command.ChangeTime}
- * @param oldRetention counts in place of the retention for a while after that was shortened
- * @param deletedUntilMillis it is deleted, and can come back until then; 0 if it is not
+ * @param topicId the id assigned at creation, which is never reused in the broker group
+ * @param retention the minimum time for which messages are retained
+ * @param whenFull the policy for when the log is full and the topic has unread messages
+ * @param groupQueues the number of queues that message groups are hashed over, or 0 for all. A message group never
+ *     moves to an added queue, because new messages could then overtake its older ones
+ * @param changedMillis the modification time of the {@link #shared} settings; see
+ *     {@link io.argosy.broker.state.command.ChangeTime}
+ * @param oldRetention the previous retention, which applies for a grace period after the retention was shortened
+ * @param deletedUntilMillis the restore deadline if the topic is soft-deleted; otherwise 0
  */
 public record TopicView(
         String name,
@@ -35,7 +36,7 @@ public record TopicView(
         OldRetention oldRetention,
         long deletedUntilMillis) {
 
-    /** Of a topic that was never changed. */
+    /** Creates the view of a topic whose settings were never changed. */
     public TopicView(
             String name,
             int topicId,
@@ -48,7 +49,7 @@ public record TopicView(
         this(name, topicId, queueCount, retention, whenFull, type, permission, groupQueues, 0, OldRetention.NONE, 0);
     }
 
-    /** Of a topic without settings of its own. */
+    /** Creates the view of a topic with default settings. */
     public TopicView(String name, int topicId, int queueCount, Duration retention) {
         this(name, topicId, queueCount, retention, WhenFull.DELETE_OLDEST);
     }
@@ -57,7 +58,7 @@ public record TopicView(
         this(name, topicId, queueCount, retention, whenFull, TopicType.NORMAL, TopicPermission.READ_WRITE, 0);
     }
 
-    /** What is the same in all broker groups that have the topic. */
+    /** Returns the settings that are synchronized between all broker groups that host the topic. */
     public TopicSettings shared() {
         return new TopicSettings(
                 Optional.of(whenFull),
@@ -69,18 +70,18 @@ public record TopicView(
                 changedMillis);
     }
 
-    /** The one that counts at that time. */
+    /** Returns the retention in effect at the given time, taking the grace period into account. */
     public Duration retentionAt(long millis) {
         return millis < oldRetention.untilMillis() ? oldRetention.retention() : retention;
     }
 
-    /** What counts before the retention of these settings does, if they are applied at that time. */
+    /** Returns the retention grace period that results from applying the settings change at the given time. */
     OldRetention oldRetentionAfter(TopicSettings change, long entryTimeMillis) {
         Duration wanted = change.retention().orElse(retention);
         Duration counts = retentionAt(entryTimeMillis);
         long untilMillis = change.oldRetention().untilMillis();
         if (change.retention().isEmpty() || (untilMillis != 0 && wanted.equals(retention))) {
-            return oldRetention; // A command that is repeated does not begin the hour again.
+            return oldRetention; // A retried command does not restart the grace period.
         }
         return untilMillis != 0 && wanted.compareTo(counts) < 0
                 ? new OldRetention(untilMillis, counts)
@@ -118,17 +119,17 @@ public record TopicView(
         return queueId >= 0 && queueId < queueCount;
     }
 
-    /** Messages of a group come in order. */
+    /** Returns whether the topic delivers the messages of each message group in order. */
     public boolean isFifo() {
         return type == TopicType.FIFO;
     }
 
-    /** Where all messages of a group go. */
+    /** Returns the id of the queue that stores all messages of a message group. */
     public int queueOfGroup(int groupHash) {
         return GroupQueues.queueOf(groupHash, queuesOfGroups());
     }
 
-    /** Over how many queues message groups are spread. */
+    /** Returns the number of queues that message groups are hashed over. */
     public int queuesOfGroups() {
         return groupQueues == 0 ? queueCount : groupQueues;
     }

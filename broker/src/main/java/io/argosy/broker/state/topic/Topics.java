@@ -5,50 +5,57 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** The topics of the group as applied on this replica; readable from any thread. */
+/** A read-only view of the broker group's topics, as applied on this replica. Any thread may call it. */
 public interface Topics {
 
     Optional<TopicView> topic(String name);
 
     Optional<TopicView> topic(int topicId);
 
-    /** As {@link #topic(int)}, and also a deleted one that can come back. */
+    /** Looks up a topic by id, including soft-deleted topics. */
     default Optional<TopicView> stored(int topicId) {
         return topic(topicId);
     }
 
-    /** Sorted by name. */
+    /** Returns all topics, sorted by name. */
     List<TopicView> all();
 
     /**
-     * Rises by one with each change; equal on all replicas at equal applied index. Rises after the change can be seen:
-     * read it before {@link #all}, and the list is at least as new.
+     * Returns the table version, which increases by one with each change and is the same on all replicas at the same
+     * applied index. It increases after the change is visible, so a list from {@link #all} is at least as new as a
+     * version read before it.
      */
     long version();
 
-    /** Of the broker group. A change of it raises the version too, without a {@link Change}. */
+    /**
+     * Returns the lifecycle stage of the broker group. A stage change also increases the version, but emits no
+     * {@link Change}.
+     */
     default Stage stage() {
         return Stage.SERVING;
     }
 
-    /** Called after each applied change, on the applier thread; must not wait for anything, only pass it on. */
+    /** Registers a listener for each applied topic change. It runs on the applier thread and must not block. */
     void onChange(Consumer<Change> listener);
 
-    /** One step of the version. */
+    /** A change of the topic table, which increases its version by one. */
     sealed interface Change {
 
-        /** {@link Topics#version} that this change led to. */
+        /** Returns the {@link Topics#version} after this change. */
         long version();
 
         record Created(TopicView topic, long version) implements Change {}
 
-        /** It has more queues, another type or another permission. */
+        /** The topic's queue count, type or permission changed. */
         record Altered(TopicView topic, long version) implements Change {}
 
         record Deleted(String name, long version) implements Change {}
     }
 
-    /** How unknown topics are treated; the same on all replicas of a group. */
+    /**
+     * Whether unknown topics are created automatically, and with how many queues. All replicas of a broker group use
+     * the same values.
+     */
     record AutoCreate(boolean enabled, int queueCount) {
         public static final AutoCreate DEFAULT = new AutoCreate(true, 8);
     }
