@@ -36,15 +36,15 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A name server, running; several fit into one process. */
+/** A running name server. One process can run several instances. */
 public final class Namesrv implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Namesrv.class);
 
-    /** Full state of a group with several hundred thousand topics. */
+    /** Large enough for the full state of a broker group with several hundred thousand topics. */
     private static final int REGISTRATION_BYTES_MAX = 64 << 20;
 
-    /** Of heap for each connection of a client; there is little else on it. */
+    /** Estimated heap bytes per client connection. Connections account for most of a name server's heap. */
     private static final int CONNECTION_BYTES = 12 << 10;
 
     private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -63,7 +63,11 @@ public final class Namesrv implements AutoCloseable {
         this.opsAddress = opsAddress;
     }
 
-    /** @throws StartException if the secret can't be read or a port can't be bound; nothing is left running then */
+    /**
+     * Starts a name server.
+     *
+     * @throws StartException if the secret cannot be read or a port cannot be bound; nothing is left running
+     */
     public static Namesrv start(NamesrvConfig config) {
         return Lifecycle.start(lifecycle -> start(config, lifecycle));
     }
@@ -73,7 +77,7 @@ public final class Namesrv implements AutoCloseable {
         ServerMetrics metrics = lifecycle.add("metrics", new ServerMetrics("namesrv", ServerVersion.current()));
         Readiness readiness = new Readiness();
         OpsServer ops = lifecycle.add("ops", OpsServer.start(config.ops(), metrics, readiness));
-        // Port 0 takes any free port, which no broker can have known before this start.
+        // Port 0 selects a free port, so no broker can have registered here before this start.
         OptionalLong startNanos =
                 config.registration().port() == 0 ? OptionalLong.empty() : OptionalLong.of(nanoClock.getAsLong());
         RouteTable table = new RouteTable(config.expiry(), startNanos);
@@ -183,10 +187,14 @@ public final class Namesrv implements AutoCloseable {
         }
     }
 
-    /** What a name server has from the files that its configuration names. */
+    /** The credentials and TLS settings loaded from the files that the configuration names. */
     record Files(SecureRandom random, PeerCredentials credentials, ServerTls tls) {
 
-        /** @throws StartException if one of them cannot be used */
+        /**
+         * Loads the cluster secret, certificates and keys.
+         *
+         * @throws StartException if one of the files is unreadable or invalid
+         */
         static Files read(NamesrvConfig config, InstantSource clock) {
             SecureRandom random = new SecureRandom();
             PeerCredentials credentials = credentials(config, random);
@@ -219,17 +227,17 @@ public final class Namesrv implements AutoCloseable {
         }
     }
 
-    /** Where clients connect, with the port that was bound. */
+    /** Returns the address for client connections, with the bound port. */
     public HostPort clientAddress() {
         return clientAddress;
     }
 
-    /** Where brokers register, with the port that was bound. */
+    /** Returns the address for broker registration, with the bound port. */
     public HostPort registrationAddress() {
         return registrationAddress;
     }
 
-    /** Where metrics and health are, with the port that was bound. */
+    /** Returns the address of the metrics and health endpoints, with the bound port. */
     public HostPort opsAddress() {
         return opsAddress;
     }

@@ -17,14 +17,14 @@ import java.util.List;
 /**
  * Settings of a name server.
  *
- * @param client where clients connect
- * @param registration where brokers register
- * @param ops metrics and health
- * @param secretFile holds what all processes of the cluster share
- * @param scanInterval between looks for silent brokers
- * @param expiry silence after which a broker is forgotten
- * @param tls for clients and brokers
- * @param classicClients whether the port for clients takes those of the remoting protocol, too
+ * @param client the listen address for clients
+ * @param registration the listen address for broker registration
+ * @param ops the listen address of the metrics and health endpoints
+ * @param secretFile the file that contains the cluster secret
+ * @param scanInterval the interval between checks for unresponsive brokers
+ * @param expiry the time without a heartbeat after which a broker is removed from the routes
+ * @param tls the TLS settings for client and broker connections
+ * @param classicClients whether the client port also accepts the remoting protocol
  */
 public record NamesrvConfig(
         HostPort client,
@@ -36,7 +36,7 @@ public record NamesrvConfig(
         Encryption tls,
         boolean classicClients) {
 
-    /** With a certificate made at start, and plaintext for those that want it. */
+    /** Uses the default TLS settings: a certificate generated at startup, with plaintext clients allowed. */
     public NamesrvConfig(
             HostPort client,
             HostPort registration,
@@ -47,7 +47,7 @@ public record NamesrvConfig(
         this(client, registration, ops, secretFile, scanInterval, expiry, Encryption.DEFAULT);
     }
 
-    /** With clients of both protocols. */
+    /** Accepts both gRPC and remoting clients. */
     public NamesrvConfig(
             HostPort client,
             HostPort registration,
@@ -105,7 +105,11 @@ public record NamesrvConfig(
             SCAN_INTERVAL,
             EXPIRY);
 
-    /** @throws ConfigException if settings contradict each other */
+    /**
+     * Builds the settings from the parsed configuration.
+     *
+     * @throws ConfigException if settings contradict each other
+     */
     public static NamesrvConfig of(Config config) {
         List<String> conflicts = ServerKeys.conflicts(
                 config,
@@ -134,7 +138,7 @@ public record NamesrvConfig(
                 config.get(ServerKeys.CLIENT_CLASSIC));
     }
 
-    /** Loopback, free ports, default times; for embedding. */
+    /** Returns settings for an embedded name server: loopback, free ports and default timeouts. */
     public static NamesrvConfig local(Path secretFile) {
         HostPort anyPort = new HostPort("127.0.0.1", 0);
         return new NamesrvConfig(anyPort, anyPort, anyPort, secretFile, SCAN_INTERVAL_DEFAULT, EXPIRY_DEFAULT);

@@ -9,7 +9,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The name server as a process: {@code --config FILE} and overrides. */
+/** Entry point of the name server process. Takes {@code --config FILE} and overrides of single keys. */
 public final class NamesrvMain {
 
     private NamesrvMain() {}
@@ -17,7 +17,7 @@ public final class NamesrvMain {
     public static void main(String[] args) {
         new ServerProcess("namesrv", NamesrvConfig.KEYS, config -> {
                     NamesrvConfig bound = NamesrvConfig.of(config);
-                    // So --check reads all files that the start reads, and refuses what it refuses.
+                    // Load the files here, so that --check rejects the same files as a real start.
                     var unused = Namesrv.Files.read(bound, InstantSource.system());
                     List<String> certificates = certificateWarnings(bound);
                     SecretFile secret = new SecretFile(bound.secretFile(), System.getenv());
@@ -42,7 +42,7 @@ public final class NamesrvMain {
                 .run(args);
     }
 
-    /** Its configuration does not say at which names others reach it. */
+    /** Returns certificate warnings. Host names are not checked, because a name server has no advertised names. */
     private static List<String> certificateWarnings(NamesrvConfig config) {
         try {
             return config.tls().warnings(List.of(), List.of());

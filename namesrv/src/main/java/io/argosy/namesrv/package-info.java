@@ -1,5 +1,6 @@
 /**
- * The name server: wiring and process. Holds no state of its own and knows no other name server.
+ * The name server process: {@link io.argosy.namesrv.Namesrv} assembles the route table, the registration service and
+ * the client listener. A name server persists nothing and does not communicate with other name servers.
  */
 @NullMarked
 package io.argosy.namesrv;

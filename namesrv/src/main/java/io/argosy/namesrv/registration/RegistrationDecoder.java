@@ -13,12 +13,15 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
-/** From the wire to values; refuses what no broker would say with an IllegalArgumentException for people. */
+/**
+ * Converts registration protobuf messages to value types. Rejects invalid input with an
+ * {@link IllegalArgumentException} whose message is meant for operators.
+ */
 final class RegistrationDecoder {
 
     private static final int GROUP_CHARS_MAX = 127;
 
-    /** A century; in nanoseconds it fits well into a long. */
+    /** One century, which still fits into a long when converted to nanoseconds. */
     private static final long HELD_SECONDS_MAX = TimeUnit.DAYS.toSeconds(36_500);
 
     private RegistrationDecoder() {}

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The stream that each broker keeps open. Every update gets one answer. */
+/** Serves the registration stream that each broker keeps open. Every update gets exactly one response. */
 public final class RegistrationService extends RegistrationGrpc.RegistrationImplBase {
 
     private static final Logger log = LoggerFactory.getLogger(RegistrationService.class);
@@ -26,8 +26,10 @@ public final class RegistrationService extends RegistrationGrpc.RegistrationImpl
     private final Supplier<EncryptionInfo> encryption;
 
     /**
-     * @param nanoClock monotonic, the same that expires the table
-     * @param encryption of this name server, for operators who ask brokers
+     * Creates the service.
+     *
+     * @param nanoClock the monotonic clock that also drives expiry in the route table
+     * @param encryption this name server's TLS status, which brokers report to operators
      */
     public RegistrationService(RouteTable table, LongSupplier nanoClock, Supplier<EncryptionInfo> encryption) {
         this.table = table;
@@ -103,7 +105,7 @@ public final class RegistrationService extends RegistrationGrpc.RegistrationImpl
         private RegistrationAck answer(Verdict verdict) {
             RegistrationAck.Builder ack = RegistrationAck.newBuilder();
             if (verdict instanceof Verdict.Refused refused) {
-                // Refusals repeat with every heartbeat; the log needs each reason once.
+                // A rejection repeats with every heartbeat, so each reason is logged only once.
                 if (!refused.reason().equals(lastRefusal)) {
                     lastRefusal = refused.reason();
                     if (refused.notYet()) {

@@ -17,7 +17,7 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Tells brokers of the other groups, so that any replica can answer routes for the whole cluster. */
+/** Gives each broker the routes of the other broker groups, so that any replica can answer route queries. */
 public final class RoutesService extends RoutesGrpc.RoutesImplBase {
 
     private final RouteTable table;

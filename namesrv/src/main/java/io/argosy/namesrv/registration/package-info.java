@@ -1,6 +1,6 @@
 /**
- * Registration on the wire: decodes and validates what brokers say, asks the route table, answers. No rules of its own.
- * Calls of one stream come one at a time, on network threads.
+ * The gRPC services for brokers. They decode and validate requests, call the route table and encode the response; all
+ * rules are in the route table. The callbacks of one stream run sequentially on network threads.
  */
 @NullMarked
 package io.argosy.namesrv.registration;

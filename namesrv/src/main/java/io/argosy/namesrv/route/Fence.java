@@ -4,9 +4,9 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * How new a statement about a group is (D4).
+ * A fencing token that orders the registration updates of a broker group, so that stale updates are ignored (D4).
  *
- * @param recoveryEpoch rises when a group was recovered by force from the replicas that were left
- * @param leader the sender, if it leads in that term; else empty
+ * @param recoveryEpoch incremented when the group is forcibly recovered from its surviving replicas
+ * @param leader the sender if it is the leader in that term, otherwise empty
  */
 public record Fence(String groupName, UUID groupUuid, long recoveryEpoch, long term, Optional<Integer> leader) {}

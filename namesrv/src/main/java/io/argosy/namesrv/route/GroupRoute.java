@@ -8,13 +8,14 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A group as clients and tools see it. Immutable.
+ * An immutable view of a broker group's route, for clients and tools.
  *
- * @param leader empty while no replica claims to lead in the term
- * @param replicas by ascending id, so that every name server answers in the same order
- * @param leaving it is being drained
- * @param noSettings the leader has told that it has no settings of the cluster
- * @param formerReaders once it has expired: consumer groups that begin at the end, with the topics that they read in it
+ * @param leader empty while no replica claims leadership in the term
+ * @param replicas sorted by ID, so that every name server responds in the same order
+ * @param leaving whether the broker group is being drained
+ * @param noSettings whether the leader has reported that it has no cluster settings
+ * @param formerReaders set once the broker group has expired: the consumer groups that start at the latest offset, with
+ *     the topics that they consumed there
  */
 public record GroupRoute(
         String name,
@@ -34,6 +35,10 @@ public record GroupRoute(
         formerReaders = List.copyOf(formerReaders);
     }
 
-    /** @param connected the replica's registration stream is alive */
+    /**
+     * One replica of the broker group.
+     *
+     * @param connected whether the replica's registration stream is open
+     */
     public record ReplicaRoute(ReplicaAddress address, boolean connected, long incarnation) {}
 }

@@ -16,10 +16,10 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** One group in the table; guarded by the table's monitor. */
+/** The route table's mutable entry for one broker group. Guarded by the table's monitor. */
 final class GroupState {
 
-    /** Replicas say each second that they are alive. */
+    /** Time without a heartbeat after which a process no longer counts as alive. Replicas send one per second. */
     private static final long ALIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     final String name;
@@ -31,18 +31,20 @@ final class GroupState {
     private Optional<Integer> leader = Optional.empty();
     private AutoCreate autoCreate = AutoCreate.getDefaultInstance();
 
-    /** As the last replica told them: each tells when they change. */
+    /** Retry policies of consumer groups, from the latest registration. Each replica reports changes. */
     private List<GroupRetries> retries = List.of();
 
-    /** Those of them that begin at the end and read its topics, once these are forgotten. */
+    /**
+     * Set when the broker group expires: its consumer groups that start at the latest offset and consumed its topics.
+     */
     private List<GroupRetries> formerReaders = List.of();
 
-    /** As of {@link #topicsVersion}. */
+    /** Whether the broker group is being drained, as of {@link #topicsVersion}. */
     private boolean leaving;
 
-    /** -1 = nothing known. */
+    /** Version of the topic list, or -1 if no topic list is known. */
     private long topicsVersion = -1;
-    /** The replicas as they were known last, once all of them are forgotten. */
+    /** The last known replicas, kept after all of them have expired. */
     private List<ReplicaRoute> last = List.of();
 
     GroupState(Fence fence) {
@@ -51,7 +53,7 @@ final class GroupState {
         this.recoveryEpoch = fence.recoveryEpoch();
     }
 
-    /** One replica that has registered and was not silent for too long. */
+    /** A registered replica that has not expired. */
     private static final class ReplicaState {
         final long session;
         final List<ReplicaAddress> replicas;
@@ -82,8 +84,8 @@ final class GroupState {
     }
 
     /**
-     * Another process is registered as this replica and alive. One that was killed is not: its connection has ended,
-     * and if its machine lost power, it is silent.
+     * Returns whether another live process is registered as this replica. A killed process does not count: its
+     * connection has closed or, if its machine lost power, its heartbeats have stopped.
      */
     boolean hasOtherProcessOf(Registered state, long nowNanos) {
         ReplicaState replica = registered.get(state.replicaId());
@@ -95,7 +97,7 @@ final class GroupState {
                 && nowNanos - replica.heardNanos < ALIVE_NANOS;
     }
 
-    /** A newer stream of a replica takes the place of its older one, whose end then means nothing any more. */
+    /** Registers a replica. The new stream replaces the replica's older stream, whose closing is then ignored. */
     void register(long session, Registered state, long nowNanos) {
         registered.put(state.replicaId(), new ReplicaState(session, state, nowNanos));
         autoCreate = state.autoCreate();
@@ -109,7 +111,7 @@ final class GroupState {
         }
     }
 
-    /** @return false if this session is not the one the replica is registered with */
+    /** Records a heartbeat. Returns false if the replica is not registered with this session. */
     boolean heard(long session, int replicaId, Fence fence, long nowNanos) {
         ReplicaState replica = registered.get(replicaId);
         if (replica == null || replica.session != session) {
@@ -121,7 +123,7 @@ final class GroupState {
         return true;
     }
 
-    /** @return false if changes are missing between what is known and what these build on */
+    /** Applies a topic delta. Returns false if its base version is newer than the known version. */
     boolean change(TopicChanges changes) {
         if (changes.version() <= topicsVersion) {
             return true;
@@ -139,7 +141,7 @@ final class GroupState {
         return topicsVersion >= version;
     }
 
-    /** @return whether the session was the replica's current one */
+    /** Marks the replica as disconnected. Returns false if the session is not the replica's current session. */
     boolean disconnected(long session, int replicaId) {
         ReplicaState replica = registered.get(replicaId);
         if (replica == null || replica.session != session) {
@@ -152,7 +154,10 @@ final class GroupState {
         return true;
     }
 
-    /** With the last replica go all topics but those in order: a first message may create the others elsewhere. */
+    /**
+     * Removes replicas without a heartbeat since the deadline. When the last replica expires, all topics except FIFO
+     * topics are removed too, so that a send can auto-create them in another broker group.
+     */
     void forgetSilentSince(long deadlineNanos) {
         List<ReplicaRoute> before = replicas();
         if (registered.values().removeIf(replica -> replica.heardNanos - deadlineNanos <= 0) && nobodyLeft()) {
@@ -173,8 +178,8 @@ final class GroupState {
     }
 
     /**
-     * Statements of an older term are ignored. Only the leader of a term names it: what other replicas send does not
-     * change it. A leader that has lost its majority steps down within its term.
+     * Updates the term and leader, ignoring updates from older terms. Within a term, only the leader's own updates
+     * change the leader. A leader that has lost its majority steps down without changing the term.
      */
     private void takeTerm(int replicaId, Fence fence) {
         if (fence.term() > term) {
@@ -185,12 +190,12 @@ final class GroupState {
         }
     }
 
-    /** The lists that its replicas have told. */
+    /** Returns the namespace list that each registered replica has reported. */
     Stream<SeparateNamespaces> namespaces() {
         return registered.values().stream().map(replica -> replica.namespaces);
     }
 
-    /** Of a consumer group that has rules of its own here. */
+    /** Returns the consumer group's retry policy, if it has a custom policy in this broker group. */
     Optional<GroupRetries> retries(String consumerGroup) {
         return retries.stream()
                 .filter(each -> each.getGroup().equals(consumerGroup))
@@ -208,7 +213,7 @@ final class GroupState {
                 topics.size(),
                 autoCreate,
                 leaving,
-                // Others may not have read so far in the log.
+                // Only the leader's report is used, because followers may lag behind in the log.
                 leader.map(registered::get)
                         .filter(leading -> leading.namespaces.getNone())
                         .isPresent(),
@@ -216,8 +221,8 @@ final class GroupState {
     }
 
     /**
-     * A replica's address is taken from its own registration, if it has one. The leader's list decides which replicas
-     * belong to the group: others may not know of a removal yet, least of all the replica that was removed.
+     * Returns the replicas, preferring each replica's address from its own registration. The leader's list determines
+     * membership, because other replicas, especially a removed one, may not know of a removal yet.
      */
     private List<ReplicaRoute> replicas() {
         if (nobodyLeft()) {

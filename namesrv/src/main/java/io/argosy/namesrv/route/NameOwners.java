@@ -12,19 +12,20 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * Which group a name belongs to, so that clients are never sent to another group that has the same name by mistake
- * (docs/adr/0009). Guarded by the table's monitor.
+ * Tracks which broker group owns each group name, so that clients are never routed to a different group that was given
+ * the same name by mistake (docs/adr/0009). Guarded by the table's monitor.
  *
- * <p>A name stays with its group while one of its replicas is connected, and after that for as long as the group had
- * it, a day at most. After a start this memory is empty, and the replicas say how long they had the name: the group
- * that had it for longer gets it, and a group that never had it waits until the others had time to connect.
+ * <p>A name is reserved while a replica of its owner is connected, and afterwards for as long as the group had owned
+ * it, up to one day. After a restart the name server has no reservations, and replicas report how long they have owned
+ * the name. The group that owned it longer wins. A group that never owned it waits until the others have had time to
+ * connect.
  */
 final class NameOwners {
 
-    /** After a start: replicas connect again within a second or two. */
+    /** Time after startup for previous owners to reconnect, which normally takes a second or two. */
     static final Duration GRACE = Duration.ofSeconds(3);
 
-    /** After a start: for how long a group that had the name for longer takes it back from one that is connected. */
+    /** Time after startup during which a group that owned a name longer can reclaim it from a connected group. */
     static final Duration UNSETTLED = Duration.ofMinutes(10);
 
     static final Duration KEPT_MAX = Duration.ofDays(1);
@@ -34,8 +35,10 @@ final class NameOwners {
     private final Map<String, Owner> owners = new HashMap<>();
 
     /**
-     * @param keptMin for how long a name is kept at least for a group that is silent
-     * @param startNanos when the name server started; empty if no group can have been registered here before
+     * Creates an empty registry.
+     *
+     * @param keptMin the minimum time for which a name stays reserved for an unresponsive group
+     * @param startNanos the name server's start time; empty if no group can have registered here before
      */
     NameOwners(Duration keptMin, OptionalLong startNanos) {
         this.keptMinNanos = keptMin.toNanos();
@@ -45,7 +48,7 @@ final class NameOwners {
     private static final class Owner {
         final UUID groupUuid;
         final long sinceNanos;
-        /** Before this process of the name server, as the replicas say. */
+        /** How long the group owned the name before this name server process started, as its replicas report. */
         long heldBeforeNanos;
 
         long heardNanos;
@@ -65,9 +68,9 @@ final class NameOwners {
     private record Place(String host, int port) {}
 
     /**
-     * Why the group may not have its name now.
+     * Returns the reason why the group cannot use its name now, or empty if it can.
      *
-     * @param connected a replica of the name's owner is
+     * @param connected whether a replica of the name's current owner is connected
      */
     Optional<Verdict.Refused> refusal(Registered newcomer, boolean connected, long nowNanos) {
         String name = newcomer.fence().groupName();
@@ -108,7 +111,7 @@ final class NameOwners {
         return startNanos.isPresent() && nowNanos - startNanos.getAsLong() < span.toNanos();
     }
 
-    /** A new group that listens where the old one did: the old one can't come back there. */
+    /** Returns whether the new group listens on an address of the old group, which therefore cannot return there. */
     private static boolean tookThePlaceOf(Owner owner, Registered newcomer) {
         return places(newcomer.replicas()).stream().anyMatch(owner.places::contains);
     }
@@ -118,7 +121,7 @@ final class NameOwners {
         return nowNanos - owner.heardNanos >= keptNanos;
     }
 
-    /** The group has its name. */
+    /** Records that the registering group owns its name. */
     void accepted(Registered state, long nowNanos) {
         String name = state.fence().groupName();
         Owner owner = owners.get(name);
@@ -126,14 +129,14 @@ final class NameOwners {
             owner = new Owner(state.fence().groupUuid(), nowNanos);
             owners.put(name, owner);
         }
-        // What the replica remembers of this process's time is counted here already.
+        // Subtract the time since the registration with this process, which is already counted here.
         long heldBeforeNanos = state.heldNanos() - (nowNanos - owner.sinceNanos);
         owner.heldBeforeNanos = Math.max(owner.heldBeforeNanos, heldBeforeNanos);
         owner.heardNanos = nowNanos;
         owner.places = places(state.replicas());
     }
 
-    /** Its owner is alive. */
+    /** Records a heartbeat from the owner of the name. */
     void heard(String name, long nowNanos) {
         Owner owner = owners.get(name);
         if (owner != null) {
@@ -141,12 +144,12 @@ final class NameOwners {
         }
     }
 
-    /** Whether the name belongs to a group. */
+    /** Returns whether the name is reserved for a group. */
     boolean isKept(String name) {
         return owners.containsKey(name);
     }
 
-    /** The group has left the cluster: its name is free at once. */
+    /** Releases the name immediately, because its group was removed from the cluster. */
     void release(String name, UUID groupUuid) {
         Owner owner = owners.get(name);
         if (owner != null && owner.groupUuid.equals(groupUuid)) {

@@ -4,9 +4,9 @@ import io.argosy.proto.v1.ReplicaAddress;
 import java.util.UUID;
 
 /**
- * A replica that is connected and kept out.
+ * A connected replica whose registration is rejected.
  *
- * @param address where it says that clients and tools find it
- * @param reason why, and what to do
+ * @param address the address that the replica advertises to clients and tools
+ * @param reason the reason for the rejection and how to fix it
  */
 public record RefusedReplica(String groupName, UUID groupUuid, ReplicaAddress address, String reason) {}

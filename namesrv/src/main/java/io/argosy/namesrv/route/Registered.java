@@ -8,15 +8,15 @@ import io.argosy.proto.v1.TopicRoute;
 import java.util.List;
 
 /**
- * Everything one replica says of its group.
+ * A full registration: everything that one replica reports about its broker group.
  *
- * @param replicas all replicas of the group, this one included
- * @param heldNanos for how long this name server has accepted the group under its name, over all its starts, as far as
- *     the replica remembers
- * @param incarnation of the replica's process; 0 = not told
- * @param namespaces of clients that the cluster keeps apart, as the replica knows them
- * @param retries of consumer groups that have rules of their own
- * @param leaving the group is being drained
+ * @param replicas all replicas of the group, including the sender
+ * @param heldNanos how long this name server has accepted the group under its name, across name server restarts, as far
+ *     as the replica remembers
+ * @param incarnation identifies the replica's process; 0 if not reported
+ * @param namespaces the client namespaces that the cluster isolates, as known to the replica
+ * @param retries the custom retry policies of consumer groups
+ * @param leaving whether the broker group is being drained
  */
 public record Registered(
         int replicaId,
@@ -62,7 +62,7 @@ public record Registered(
                 leaving);
     }
 
-    /** Without the many topics, for a replica that only has to be recognised later. */
+    /** Returns a copy without topics and retry policies, which is enough to identify the replica later. */
     Registered withoutTopics() {
         return new Registered(
                 replicaId,

@@ -7,7 +7,7 @@ import io.argosy.wire.route.RouteSource;
 import java.util.List;
 import java.util.Optional;
 
-/** The table in the form that routes for clients are made from. */
+/** Adapts the route table to {@link RouteSource}, from which route responses for clients are built. */
 public final class RegisteredRoutes implements RouteSource {
 
     private final RouteTable table;

@@ -21,11 +21,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All groups this name server has heard of lately. Thread-safe.
+ * The routes of all broker groups that have recently registered with this name server. Thread-safe.
  *
- * <p>One monitor guards everything: updates come from as many network threads as there are brokers, each is short, and
- * a reader must see a group's leader, replicas and topics of one moment. A queue and a thread of its own would buy
- * nothing.
+ * <p>One monitor guards all state. Updates are short and arrive on one network thread per broker, and a reader must see
+ * a consistent leader, replica list and topic list. A queue with a dedicated thread would have no advantage.
  */
 public final class RouteTable {
 
@@ -41,41 +40,43 @@ public final class RouteTable {
     private final Map<String, GroupState> groups = new TreeMap<>();
     private final Map<Long, RefusedReplica> refused = new TreeMap<>();
 
-    /** The last groups that were removed from the cluster: a replica of one may not have read so far in its log. */
+    /** Recently removed broker groups. A lagging replica may not know of the removal and try to register again. */
     private final Deque<Fence> gone = new ArrayDeque<>();
 
     private long sessions;
     private volatile Namespaces namespaces = Namespaces.NONE;
     private volatile boolean accessOn;
 
-    /** For a name server where no group can have been registered before. */
+    /** Creates a table for a name server at which no broker group can have registered before. */
     public RouteTable(Duration expiry) {
         this(expiry, OptionalLong.empty());
     }
 
     /**
-     * @param expiry silence after which a replica counts as gone, and with its last replica the group
-     * @param startNanos now, if groups may remember that they were registered here before
+     * Creates an empty table.
+     *
+     * @param expiry the time without a heartbeat after which a replica expires; a group expires with its last replica
+     * @param startNanos the current time, if groups may have registered with this name server before a restart
      */
     public RouteTable(Duration expiry, OptionalLong startNanos) {
         this.expiryNanos = expiry.toNanos();
         this.owners = new NameOwners(expiry, startNanos);
     }
 
-    /** One registration stream; its methods may be called from any thread, one at a time. */
+    /** The state of one registration stream. Its methods may be called from any thread, but not concurrently. */
     public final class Session {
 
         private final long number;
         private Optional<Fence> fence = Optional.empty();
         private int replicaId;
-        /** What it said of itself, without topics. */
+        /** The replica's last full registration, without topics. */
         private Optional<Registered> told = Optional.empty();
 
         private Session(long number) {
             this.number = number;
         }
 
-        /** Takes over all a replica says, unless the table holds something newer under the group's name. */
+        /** Applies a full registration, unless the table has newer state under the group's name. */
         public Verdict full(Registered state, long nowNanos) {
             synchronized (RouteTable.this) {
                 told = Optional.of(state.withoutTopics());
@@ -116,7 +117,9 @@ public final class RouteTable {
             }
         }
 
-        /** The replica's group was removed from the cluster: it is forgotten at once, and never taken again. */
+        /**
+         * Handles the removal of the replica's group from the cluster: drops its route and rejects later registrations.
+         */
         public Verdict gone(Registered state) {
             synchronized (RouteTable.this) {
                 told = Optional.of(state.withoutTopics());
@@ -144,7 +147,7 @@ public final class RouteTable {
                     "broker group " + left.groupName() + " was removed from the cluster: stop this process", false);
         }
 
-        /** Takes over changed topics, and what the fence says. */
+        /** Applies a topic delta and updates the term and leader. */
         public Verdict delta(Fence newer, TopicChanges changes, long nowNanos) {
             synchronized (RouteTable.this) {
                 return update(
@@ -154,7 +157,7 @@ public final class RouteTable {
             }
         }
 
-        /** Still alive, and this is its fence now. */
+        /** Records a heartbeat and updates the term and leader. */
         public Verdict heartbeat(Fence newer, long topicsVersion, long nowNanos) {
             synchronized (RouteTable.this) {
                 return update(
@@ -165,7 +168,7 @@ public final class RouteTable {
             }
         }
 
-        /** The stream has ended: the replica is no longer connected. Its group's route stays until it expires. */
+        /** Marks the replica as disconnected when its stream ends. The group's route stays until it expires. */
         public void closed() {
             synchronized (RouteTable.this) {
                 refused.remove(number);
@@ -194,7 +197,7 @@ public final class RouteTable {
             return change.apply(group);
         }
 
-        /** Why nothing that this replica says may be taken over (D4). */
+        /** Returns the rejection if this replica's updates must not be applied (D4). */
         private Optional<Verdict> refusal(Registered state, long nowNanos) {
             if (isGone(state.fence())) {
                 return Optional.of(wasRemoved(state.fence()));
@@ -228,19 +231,19 @@ public final class RouteTable {
         }
     }
 
-    /** A replica has connected. */
+    /** Opens a session for a new registration stream. */
     public synchronized Session open() {
         return new Session(++sessions);
     }
 
-    /** Replicas that are connected and kept out, those that came first first. */
+    /** Returns the connected replicas whose registration is rejected, in the order in which they connected. */
     public synchronized List<RefusedReplica> refused() {
         return List.copyOf(refused.values());
     }
 
     /**
-     * Forgets replicas that were silent for the whole expiry; call now and then. A group that has no others stays known
-     * for as long as its name is kept, so that operators hear that it is missing.
+     * Removes replicas whose heartbeats have expired. Must be called periodically. A group without replicas stays
+     * listed while its name is reserved, so that operators can see that it is missing.
      */
     public synchronized void expire(long nowNanos) {
         for (GroupState group : groups.values()) {
@@ -259,12 +262,12 @@ public final class RouteTable {
         learnNamespaces();
     }
 
-    /** How many groups have not expired. */
+    /** Returns the number of broker groups that have not expired. */
     public synchronized long groupsWithRoutes() {
         return groups.values().stream().filter(group -> !group.nobodyLeft()).count();
     }
 
-    /** One that was recovered by force, from a backup, is another group. */
+    /** Returns whether the group was removed. A group forcibly recovered from a backup counts as a different group. */
     private boolean isGone(Fence fence) {
         return gone.stream()
                 .anyMatch(left ->
@@ -276,39 +279,37 @@ public final class RouteTable {
                 groups.values().stream().flatMap(GroupState::namespaces).toList();
         Optional<SeparateNamespaces> newest = told.stream().max(NEWER);
         namespaces = newest.map(known -> Namespaces.of(known.getNamesList())).orElse(Namespaces.NONE);
-        // Older replicas know the same list, and do not tell this. They could not answer for other clients either.
+        // Replicas of older versions report the same list without this flag. They cannot authorize route queries on
+        // behalf of other clients either.
         accessOn = newest.isPresent()
                 && told.stream()
                         .filter(each -> NEWER.compare(each, newest.get()) == 0)
                         .allMatch(SeparateNamespaces::getAccessOn);
     }
 
-    /** Brokers must be asked who may know of a topic. */
+    /** Returns whether access control is enabled, in which case brokers must authorize route queries. */
     public boolean isAccessOn() {
         return accessOn;
     }
 
-    /** Of clients that the cluster keeps apart, as the replica that knows the newest list has told it. */
+    /** Returns the client namespaces that the cluster isolates, from the newest list that any replica has reported. */
     public Namespaces namespaces() {
         return namespaces;
     }
 
-    /**
-     * When messages come again to a consumer group that has rules of its own; those of the first broker group that
-     * knows any.
-     */
+    /** Returns the consumer group's custom retry policy, from the first broker group that has one. */
     public synchronized Optional<GroupRetries> retries(String consumerGroup) {
         return groups.values().stream()
                 .flatMap(group -> group.retries(consumerGroup).stream())
                 .findFirst();
     }
 
-    /** All groups, sorted by name. */
+    /** Returns all broker groups, sorted by name. */
     public synchronized List<GroupRoute> groups() {
         return groups.values().stream().map(GroupState::view).toList();
     }
 
-    /** All groups, sorted by name, with the topics of those whose topics are wanted. */
+    /** Returns all broker groups, sorted by name. Topics are included for the groups that match the predicate. */
     public synchronized List<GroupTopics> groups(Predicate<GroupRoute> topicsWanted) {
         return groups.values().stream()
                 .map(group -> {
@@ -322,10 +323,14 @@ public final class RouteTable {
                 .toList();
     }
 
-    /** @param topics empty if they were not wanted */
+    /**
+     * A broker group's route and topics.
+     *
+     * @param topics empty if the caller did not request them
+     */
     public record GroupTopics(GroupRoute group, Optional<List<TopicRoute>> topics) {}
 
-    /** Where the topic lives: groups that have it, sorted by name; empty if it is unknown. */
+    /** Returns the broker groups that host the topic, sorted by name; empty if the topic is unknown. */
     public synchronized List<TopicPlace> places(String topic) {
         List<TopicPlace> places = new ArrayList<>();
         for (GroupState group : groups.values()) {
@@ -337,7 +342,7 @@ public final class RouteTable {
         return places;
     }
 
-    /** A topic on one of the groups that host it. */
+    /** A topic's route in one of the broker groups that host it. */
     public record TopicPlace(GroupRoute group, TopicRoute topic) {}
 
     private Optional<Refused> refusal(Registered state, long nowNanos) {

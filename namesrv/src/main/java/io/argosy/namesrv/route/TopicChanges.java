@@ -3,7 +3,7 @@ package io.argosy.namesrv.route;
 import io.argosy.proto.v1.TopicRoute;
 import java.util.List;
 
-/** What happened to topics between two versions; for a topic changed several times only its last state. */
+/** The topic changes between two versions. A topic that changed several times appears only with its last state. */
 public record TopicChanges(long baseVersion, long version, List<TopicRoute> changed, List<String> deleted) {
 
     public TopicChanges {

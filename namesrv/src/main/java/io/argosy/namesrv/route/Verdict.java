@@ -1,17 +1,17 @@
 package io.argosy.namesrv.route;
 
-/** What became of an update. */
+/** The result of applying a registration update to the route table. */
 public sealed interface Verdict {
 
     record Accepted() implements Verdict {}
 
-    /** The table lacks what the update builds on: the replica must say everything. */
+    /** The table lacks the state on which the update is based, so the replica must send a full registration. */
     record SendFull() implements Verdict {}
 
     /**
-     * Nothing of the update was taken over: it is older than what the table holds, or another one has the name.
+     * The update was rejected because it is stale or another broker group owns the name.
      *
-     * @param notYet only for the moment, because this name server has just started
+     * @param notYet whether the rejection is temporary, because this name server has just started
      */
     record Refused(String reason, boolean notYet) implements Verdict {}
 }

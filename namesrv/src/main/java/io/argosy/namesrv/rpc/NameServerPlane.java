@@ -42,7 +42,7 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** The listener for clients. */
+/** The name server's listener for client connections. */
 public final class NameServerPlane implements AutoCloseable {
 
     private static final Duration GRACE = Duration.ofSeconds(2);
@@ -58,11 +58,13 @@ public final class NameServerPlane implements AutoCloseable {
     }
 
     /**
-     * @param namespaces of clients that the cluster keeps apart, from any thread
-     * @param retries of a consumer group that has rules of its own, from any thread
-     * @param accessOn whether brokers must be asked who may know of a topic, from any thread
-     * @param classic whether clients of the remoting protocol are taken, too
-     * @throws IOException if the address can't be bound
+     * Starts the listener. The callbacks may be called from any thread.
+     *
+     * @param namespaces supplies the client namespaces that the cluster isolates
+     * @param retries looks up the custom retry policy of a consumer group
+     * @param accessOn whether access control is enabled, in which case brokers must authorize route queries
+     * @param classic whether remoting clients are also accepted
+     * @throws IOException if the address cannot be bound
      */
     public static NameServerPlane start(
             InetSocketAddress listen,
@@ -134,7 +136,10 @@ public final class NameServerPlane implements AutoCloseable {
         return method == ClientMethod.QUERY_ROUTE || method == ClientMethod.QUERY_ASSIGNMENT;
     }
 
-    /** Only brokers know users. A client can keep them from answering, with a short deadline. */
+    /**
+     * Rejects a route query that no broker authorized in time. Only brokers know the users, and a client could
+     * otherwise bypass their check by setting a short deadline.
+     */
     private static void refuseUnjudged(IncomingCall call) {
         call.refuse(
                 Code.HA_NOT_AVAILABLE,
@@ -150,7 +155,7 @@ public final class NameServerPlane implements AutoCloseable {
                                 call, Code.HA_NOT_AVAILABLE, "no broker is registered at this name server"));
     }
 
-    /** The port that was bound, for a configured port of 0. */
+    /** Returns the bound port, which differs from the configured port if that is 0. */
     public int port() {
         return server.getPort();
     }

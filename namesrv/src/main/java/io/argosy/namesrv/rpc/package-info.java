@@ -1,6 +1,6 @@
 /**
- * The client plane of a name server: routes, assignments, settings and signs of life, which need no broker. Other calls
- * are passed on to the broker group that they belong to.
+ * The name server's client listener. It answers route, assignment, settings and heartbeat requests locally, and
+ * forwards other requests to the responsible broker group.
  */
 @NullMarked
 package io.argosy.namesrv.rpc;
