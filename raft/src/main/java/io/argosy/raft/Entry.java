@@ -6,7 +6,8 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * One slot of the log. Travels and lies on disk as one frame (big endian), the same bytes on every replica:
+ * An immutable Raft log entry. It is encoded as one big-endian frame, with the same bytes on the network and on every
+ * replica's disk:
  *
  * <pre>
  * field         offset  sizeBytes  meaning
@@ -21,8 +22,8 @@ import java.util.zip.CRC32C;
  * payload           32          n
  * </pre>
  *
- * <p>The header has a checksum of its own, so that a flipped length is not mistaken for a torn write. The payload's
- * checksum can be computed before index and term are known, off the event loop. Immutable.
+ * <p>The header has its own checksum, so that a corrupt length is not mistaken for a torn write. The payload checksum
+ * can be computed outside the event loop, before the index and term are known.
  */
 public final class Entry {
 
@@ -45,8 +46,10 @@ public final class Entry {
     }
 
     /**
-     * @param payload position to limit; the bytes must not change afterwards
-     * @param payloadCrc {@link #crcOf(ByteBuffer)} of the payload
+     * Creates an entry without copying the payload.
+     *
+     * @param payload the bytes from position to limit, which must not change afterwards
+     * @param payloadCrc the {@link #crcOf(ByteBuffer)} of the payload
      */
     public static Entry of(long index, long term, EntryType type, ByteBuffer payload, int payloadCrc) {
         if (index < 1 || term < 0) {
@@ -58,12 +61,12 @@ public final class Entry {
         return new Entry(index, term, type, payload.duplicate(), payloadCrc);
     }
 
-    /** As {@link #of(long, long, EntryType, ByteBuffer, int)}, computing the checksum here. */
+    /** Like {@link #of(long, long, EntryType, ByteBuffer, int)}, but computes the checksum. */
     public static Entry of(long index, long term, EntryType type, ByteBuffer payload) {
         return of(index, term, type, payload, crcOf(payload));
     }
 
-    /** CRC-32C from position to limit, which stay where they are. */
+    /** Returns the CRC-32C of the remaining bytes, without changing the buffer's position or limit. */
     public static int crcOf(ByteBuffer bytes) {
         CRC32C crc = new CRC32C();
         crc.update(bytes.duplicate());
@@ -82,14 +85,14 @@ public final class Entry {
         return type;
     }
 
-    /** A read-only view with its own position. */
+    /** Returns a read-only view of the payload with an independent position. */
     public ByteBuffer payload() {
         return payload.asReadOnlyBuffer();
     }
 
     /**
-     * The same entry, for callers that keep it: the payload of one that was read or received may be a small part of a
-     * large buffer, and would keep all of that in memory.
+     * Returns an equal entry that is safe to retain. The payload of an entry that was read or received may be a small
+     * slice of a large buffer, and would otherwise keep that whole buffer in memory.
      */
     public Entry owned() {
         if (payload.hasArray() && payload.array().length / 2 <= payload.remaining()) {
@@ -99,7 +102,7 @@ public final class Entry {
         return new Entry(index, term, type, own.flip(), payloadCrc);
     }
 
-    /** Writes the payload, straight from its array if it has one, else through the scratch array. */
+    /** Writes the payload directly from its backing array, or through the scratch array if it has none. */
     public void writePayload(OutputStream target, byte[] scratch) throws IOException {
         if (payload.hasArray()) {
             target.write(payload.array(), payload.arrayOffset() + payload.position(), payload.remaining());
@@ -121,12 +124,12 @@ public final class Entry {
         return payloadCrc;
     }
 
-    /** Header and payload. */
+    /** Returns the size of the header plus the payload. */
     public int frameBytes() {
         return HEADER_BYTES + payload.remaining();
     }
 
-    /** Writes the {@link #HEADER_BYTES} bytes before the payload. */
+    /** Writes the {@link #HEADER_BYTES} bytes of the frame header. */
     public void encodeHeader(ByteBuffer target) {
         int start = target.position();
         target.putInt(payload.remaining())
@@ -139,21 +142,24 @@ public final class Entry {
         target.putInt(crcOf(target.duplicate().position(start).limit(start + HEADER_BYTES - 4)));
     }
 
-    /** What {@link #decode} found; only {@link Decoded#entry()} of a whole and undamaged frame may be used. */
+    /** The result of {@link #decode}. Only a complete frame with valid checksums yields an entry. */
     public sealed interface Decoded {
         record Whole(Entry entry) implements Decoded {}
 
         /** The buffer ends inside the frame. */
         record Truncated() implements Decoded {}
 
-        /** Header fails its checksum or holds impossible values: nothing in it can be trusted, not even the length. */
+        /**
+         * The header fails its checksum or has invalid values, so none of its fields can be trusted, not even the
+         * length.
+         */
         record BadHeader(String reason) implements Decoded {}
 
-        /** Header is good, payload fails its checksum: index, term and length are known. */
+        /** The header is valid but the payload fails its checksum. The index, term and length are known. */
         record BadPayload(long index, long term, int payloadBytes) implements Decoded {}
     }
 
-    /** Reads one frame and checks both checksums; moves the position past it only if {@link Decoded.Whole}. */
+    /** Decodes one frame and verifies both checksums. Advances the position only for {@link Decoded.Whole}. */
     public static Decoded decode(ByteBuffer source) {
         if (source.remaining() < HEADER_BYTES) {
             return new Decoded.Truncated();

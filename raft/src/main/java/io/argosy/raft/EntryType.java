@@ -1,10 +1,10 @@
 package io.argosy.raft;
 
-/** What an entry is to Raft; the code is stored in the log and never changes meaning. */
+/** The type of a Raft log entry. The codes are stored in the log and must never change. */
 public enum EntryType {
-    /** Opens a leader's term (R15); no payload. */
+    /** The empty entry that a leader appends at the start of its term (R15). */
     NOOP(1),
-    /** A {@link Membership}; effective on append (thesis 4.1). */
+    /** A {@link Membership}, which takes effect when it is appended (Raft dissertation, 4.1). */
     CONFIG(2),
     /** Opaque bytes for the {@link StateMachine}. */
     COMMAND(3);
@@ -19,7 +19,11 @@ public enum EntryType {
         return code;
     }
 
-    /** @throws IllegalArgumentException if no type has this code */
+    /**
+     * Returns the type with the given code.
+     *
+     * @throws IllegalArgumentException if no type has this code
+     */
     public static EntryType ofCode(byte code) {
         for (EntryType type : values()) {
             if (type.code == code) {

@@ -1,48 +1,50 @@
 package io.argosy.raft;
 
 /**
- * Why a change of membership or a transfer of leadership was not begun. Nothing happened: once the reason is gone the
- * same request may be made again.
+ * The reason why a membership change or leadership transfer was rejected. The request had no effect and can be retried
+ * once the cause is resolved.
  *
- * @param text for an operator: what stands in the way, and what to do about it
+ * @param text a message for the operator that names the cause and how to fix it
  */
 public record Forbidden(Reason reason, String text) {
 
     public enum Reason {
-        /** The leader has committed nothing in its term yet (R49); passes within moments. */
+        /** The leader has not committed an entry in its term yet (R49). Transient. */
         TERM_NOT_OPEN,
-        /** A voter has not told this leader yet what it holds (D2); passes within moments. */
+        /** A voter has not reported its log range to this leader yet (D2). Transient. */
         NOT_HEARD_YET,
-        /** Another change is not committed yet (R50). */
+        /** The previous membership change is not committed yet (R50). */
         CHANGE_UNDER_WAY,
         TRANSFER_UNDER_WAY,
-        /** A member has this id. */
+        /** An existing member has this replica ID. */
         ID_TAKEN,
-        /** A member that was removed had this id (R37). */
+        /** This replica ID belonged to a removed member and cannot be reused (R37). */
         ID_RETIRED,
-        /** This store is a member under another id. */
+        /** This store is already a member under another replica ID. */
         STORE_TAKEN,
-        /** What answers at the address is not an empty store, or not the replica that was named. */
+        /** The server at the address does not have an empty store, or is not the expected replica. */
         WRONG_STORE,
-        /** It would stop at what the group has stored. */
+        /** The replica's software version is too old to apply the group's log. */
         OLDER_PROGRAM,
         UNKNOWN_REPLICA,
         ALREADY_VOTER,
-        /** Only voters lead. */
+        /** The target is a learner, and only voters can be the leader. */
         NOT_A_VOTER,
         ALREADY_LEADER,
-        /** It lacks entries that the others have. */
+        /** The replica lags too far behind the leader. */
         NOT_CAUGHT_UP,
-        /** It lacks bodies below a snapshot, or removing this one could lose the last copy (D2). */
+        /**
+         * The replica is still backfilling entries before its snapshot, or the removal could lose their last copy (D2).
+         */
         HOLLOW,
         UNREACHABLE,
         DISK_SLOW,
         LAST_VOTER,
-        /** Too few voters of the new membership answer: it could commit nothing, not even its own undoing. */
+        /** Too few voters of the new membership respond. It could commit nothing, not even a change that reverts it. */
         QUORUM_AT_RISK,
-        /** No voter is fit to lead. */
+        /** No voter is eligible to become the leader. */
         NO_SUCCESSOR,
-        /** The target of a transfer did not take over. */
+        /** The target of a leadership transfer did not become the leader. */
         NO_ANSWER,
         TOO_LARGE
     }

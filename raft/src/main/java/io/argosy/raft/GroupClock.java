@@ -13,40 +13,41 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The time of day in a group: that of this machine's clock, unless most other replicas say that it is another one
- * (R62). Then theirs counts. Of three clocks one may so be wrong, and the time of the group does not change.
+ * The wall clock of a Raft group. It follows the local clock unless the majority of replicas report a different time,
+ * in which case it follows the majority (R62). One wrong clock out of three therefore does not affect the group's time.
  *
- * <p>With two replicas left it is unknown which clock is wrong, and the time goes on as it was. A replica alone follows
- * its clock, but for jumps that are taken back within half a minute: what is handed out by a clock that is an hour
- * ahead for a moment would wait for an hour afterwards. Thread-safe.
+ * <p>With only two replicas it is unknown which clock is wrong, so the time continues as before. A single replica
+ * follows its local clock, but ignores jumps that are reverted within 30 s. Otherwise, a message delivered while the
+ * clock was briefly an hour ahead would stay invisible for an hour. Thread-safe.
  */
 public final class GroupClock implements InstantSource {
 
     private static final Logger log = LoggerFactory.getLogger(GroupClock.class);
 
-    /** Clocks that differ by more are not all right; those of machines that ask for the time differ by milliseconds. */
+    /** The skew above which a clock counts as wrong. Synchronized clocks differ by only milliseconds. */
     public static final long WRONG_MILLIS = 5_000;
 
-    /** Less is no jump: the system corrects its clock. */
+    /** Smaller changes are normal clock corrections and do not count as jumps. */
     private static final long JUMP_MILLIS = 1_000;
 
     private static final long DRIFT_MILLIS = 100;
     private static final long HOLDS_NANOS = TimeUnit.SECONDS.toNanos(30);
-    /** An answer says when, to within half of the time that it took. */
+    /** Maximum round-trip time of a usable clock sample. A sample is accurate to half its round-trip time. */
     private static final long ANSWER_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(5);
     /**
-     * Reported only after this long: when a machine was suspended, the others' answers are a second old, and its clock
-     * seems wrong.
+     * Delay before skew is logged. After a machine resumes from suspension, the peers' samples are stale for a second
+     * and its clock only appears to be wrong.
      */
     private static final long SAID_AFTER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
-     * What to add to the steady clock.
+     * The offset from the monotonic clock to the group's time.
      *
-     * @param others the time is theirs: the own clock is wrong
-     * @param jumpedNanos since when the own clock disagrees, if it does and the others have not decided
+     * @param others whether the offset comes from the other replicas, because the local clock is wrong
+     * @param jumpedNanos when the local clock jumped, if the other replicas have not yet confirmed or overruled the
+     *     jump
      */
     private record Base(long offsetMillis, boolean others, OptionalLong jumpedNanos) {
         static Base own(long offsetMillis) {
@@ -55,11 +56,11 @@ public final class GroupClock implements InstantSource {
     }
 
     /**
-     * How this machine's clock compares.
+     * The skew of the local clock relative to the other replicas.
      *
-     * @param aheadMillis of the clocks of most replicas, or of the only other one that answers; negative if they are
-     *     slower
-     * @param replicas that could be asked, with this one
+     * @param aheadMillis how far the local clock is ahead of the majority, or of the only responding peer; negative if
+     *     it is behind
+     * @param replicas the number of replicas compared, including this one
      */
     public record Standing(long aheadMillis, int replicas) {
 
@@ -67,7 +68,7 @@ public final class GroupClock implements InstantSource {
             return Math.abs(aheadMillis) > WRONG_MILLIS;
         }
 
-        /** It is this one that is wrong, not another one. */
+        /** Returns whether enough clocks were compared to tell which one is wrong. */
         public boolean isDecided() {
             return replicas > 2;
         }
@@ -77,19 +78,19 @@ public final class GroupClock implements InstantSource {
 
     private final InstantSource own;
     private final LongSupplier nanoClock;
-    /** Written under the monitor. */
+    /** Written only while holding the monitor. */
     private volatile Base base;
 
     private volatile Standing standing = new Standing(0, 1);
 
     private volatile boolean compared;
 
-    /** Written under the monitor; see {@link #pass}. */
+    /** The total time added by {@link #pass}. Written only while holding the monitor. */
     private volatile long passedMillis;
 
     // Guarded by this.
     private final Map<ReplicaId, Answer> answers = new HashMap<>();
-    /** What to add to the steady clock, as it was told at {@link #rememberedNanos}. */
+    /** The offset from the monotonic clock that {@link #remember} supplied at {@link #rememberedNanos}. */
     private OptionalLong rememberedOffset = OptionalLong.empty();
 
     private long rememberedNanos;
@@ -97,8 +98,10 @@ public final class GroupClock implements InstantSource {
     private boolean said;
 
     /**
-     * @param own this machine's time of day
-     * @param nanoClock never jumps
+     * Creates a clock that initially follows the local time.
+     *
+     * @param own the local wall clock
+     * @param nanoClock a monotonic clock
      */
     public GroupClock(InstantSource own, LongSupplier nanoClock) {
         this.own = own;
@@ -125,8 +128,8 @@ public final class GroupClock implements InstantSource {
     }
 
     /**
-     * For tests of applications: the time of the group is so much later from now on. Each replica is told the same.
-     * Clocks are compared without it, so none seems wrong meanwhile.
+     * Advances the group's time, for application tests. Must be called with the same value on every replica. Clock
+     * comparisons exclude this offset, so no clock appears wrong in between.
      */
     public synchronized void pass(Duration time) {
         passedMillis = Math.addExact(passedMillis, time.toMillis());
@@ -162,44 +165,44 @@ public final class GroupClock implements InstantSource {
         }
     }
 
-    /** Another thread may have been faster: then its word counts. */
+    /** Replaces the offset unless another thread has already changed it. */
     private synchronized void replace(Base known, Base next) {
         if (base.equals(known)) {
             base = next;
         }
     }
 
-    /** What this machine's clock says, right or wrong: what other replicas are told. */
+    /** Returns the uncorrected local time, which is reported to the other replicas. */
     public long ownMillis() {
         return own.millis();
     }
 
-    /** How this machine's clock compares with those of the others; as {@link #look} found it. */
+    /** Returns the skew of the local clock, as of the last {@link #look}. */
     public Standing standing() {
         return standing;
     }
 
-    /** This replica knows that its clock is wrong: another one should lead, if it can. */
+    /** Returns whether the local clock is known to be wrong, in which case another replica should be the leader. */
     public boolean isWrong() {
         Standing now = standing;
         return now.isWrong() && now.isDecided();
     }
 
-    /** Other replicas have told their time since the start: a wrong clock is known by then. */
+    /** Returns whether the clock has been compared with a peer's since startup, so that any skew is known. */
     public boolean isCompared() {
         return compared;
     }
 
-    /** The group's time was that once: of two clocks that differ at the start the one that is nearer to it counts. */
+    /** Supplies a past value of the group's time. If two clocks disagree at startup, the one closer to it is used. */
     public synchronized void remember(long millis) {
         rememberedNanos = nanoClock.getAsLong();
         rememberedOffset = OptionalLong.of(millis - passedMillis - steadyMillis(rememberedNanos));
     }
 
     /**
-     * Another replica's clock was read.
+     * Records a sample of another replica's clock.
      *
-     * @param theirMillis as it told
+     * @param theirMillis the wall-clock time that the replica reported
      */
     public synchronized void answered(ReplicaId replica, long theirMillis, long askedNanos, long answeredNanos) {
         if (answeredNanos - askedNanos <= ANSWER_NANOS_MAX) {
@@ -209,7 +212,7 @@ public final class GroupClock implements InstantSource {
         }
     }
 
-    /** Compares the clocks. To be called every second: replicas that are silent do not count any more. */
+    /** Compares the clocks. Must be called every second, so that samples of unresponsive replicas expire. */
     public synchronized void look() {
         long nanos = nanoClock.getAsLong();
         answers.values().removeIf(answer -> nanos - answer.atNanos > FRESH_NANOS);
@@ -229,7 +232,7 @@ public final class GroupClock implements InstantSource {
             return;
         }
         compared = true;
-        // By then the group has a time of its own, which this replica has followed.
+        // After the hold time, the remembered value is obsolete: this replica has been following the group's time.
         boolean isNews = nanos - rememberedNanos <= HOLDS_NANOS;
         long soFar = isNews ? rememberedOffset.orElse(now.offsetMillis) : now.offsetMillis;
         rememberedOffset = OptionalLong.empty();
@@ -239,7 +242,7 @@ public final class GroupClock implements InstantSource {
         long farther = Math.abs(ownOffset - low) > Math.abs(ownOffset - high) ? low : high;
         standing = new Standing(ownOffset - farther, offsets.length);
         long off = Math.abs(ownOffset - most);
-        // A clock that is off by just so much must not change the time with each look.
+        // Hysteresis: a skew close to the threshold must not switch the time source on every comparison.
         if (off > (now.others ? WRONG_MILLIS / 2 : WRONG_MILLIS)) {
             base = new Base(most, true, OptionalLong.empty());
         } else if (now.others || off <= JUMP_MILLIS) {

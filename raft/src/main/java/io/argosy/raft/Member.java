@@ -3,12 +3,13 @@ package io.argosy.raft;
 import java.util.UUID;
 
 /**
- * One replica as its group knows it: (id, store UUID), since a wiped or replaced disk is another member (R36).
+ * A member of a Raft group. It is identified by (ID, store UUID), so a wiped or replaced disk is a different member
+ * (R36).
  *
- * @param peerAddress host:port where it listens for its peers, so that running replicas find a new one; empty for the
- *     founders of a group, which the configuration names. A replica's own configuration takes precedence (D5)
- * @param services what the layers above want to know of the replica; opaque to Raft
- * @param priority the higher one leads if it can; 0 to 255, and {@link #PRIORITY_DEFAULT} unless an operator chose
+ * @param peerAddress the host:port of its peer listener, so that running replicas can find a new member. Empty for the
+ *     initial members, which the configuration lists. A replica's own configuration takes precedence (D5)
+ * @param services metadata about the replica for the layers above; opaque to Raft
+ * @param priority the leader priority, 0 to 255, where higher is preferred; {@link #PRIORITY_DEFAULT} by default
  */
 public record Member(ReplicaId id, UUID storeUuid, String peerAddress, String services, int priority) {
 
@@ -21,7 +22,7 @@ public record Member(ReplicaId id, UUID storeUuid, String peerAddress, String se
         }
     }
 
-    /** A founder: found by configuration, with the usual priority. */
+    /** Creates an initial member, which has the default priority and takes its address from the configuration. */
     public Member(ReplicaId id, UUID storeUuid) {
         this(id, storeUuid, "", "", PRIORITY_DEFAULT);
     }

@@ -13,21 +13,22 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The replicas of a group, sorted by id. Payload of a {@link EntryType#CONFIG} entry; entry 1 of every group is one.
+ * The members of a Raft group, sorted by ID. This is the payload of an {@link EntryType#CONFIG} entry. Entry 1 of every
+ * log is the initial membership.
  *
- * @param voters count for majorities
- * @param learners get all entries and count for nothing (thesis 4.2.1); none of them is a voter
- * @param retired ids that belonged to replicas that were removed: never given to another store (R37)
- * @param flush when an entry counts as durable, on every replica alike (D3)
+ * @param voters the members that count toward a quorum
+ * @param learners the members that receive all entries but do not vote (Raft dissertation, 4.2.1)
+ * @param retired the IDs of removed replicas, which are never reused (R37)
+ * @param flush the flush mode of all replicas, which defines when an entry counts as durable (D3)
  */
 public record Membership(
         UUID groupUuid, List<Member> voters, List<Member> learners, List<ReplicaId> retired, RaftConfig.Flush flush) {
 
-    /** What a segment's header has room for. */
+    /** Maximum encoded size. The membership must fit into a segment header. */
     public static final int ENCODED_BYTES_MAX = 3_584;
 
     private static final byte VERSION = 2;
-    /** As version 2, in a group that flushes asynchronously. */
+    /** The same layout as version 2, for a group with asynchronous flush. */
     private static final byte VERSION_ASYNC = 3;
 
     private static final int RETIRED_BYTES = (ReplicaId.MAX + 1) / 8;
@@ -58,12 +59,12 @@ public record Membership(
         }
     }
 
-    /** As it is at a group's birth. */
+    /** Creates the initial membership of a new group. */
     public Membership(UUID groupUuid, List<Member> voters) {
         this(groupUuid, voters, List.of(), List.of());
     }
 
-    /** In a group that syncs before it acknowledges. */
+    /** Creates a membership with synchronous flush. */
     public Membership(UUID groupUuid, List<Member> voters, List<Member> learners, List<ReplicaId> retired) {
         this(groupUuid, voters, learners, retired, RaftConfig.Flush.FSYNC);
     }
@@ -88,12 +89,12 @@ public record Membership(
         return find(learners, id);
     }
 
-    /** Voter or learner. */
+    /** Returns the voter or learner with this ID. */
     public Optional<Member> member(ReplicaId id) {
         return voter(id).or(() -> learner(id));
     }
 
-    /** Voters and learners, sorted by id. */
+    /** Returns all voters and learners, sorted by ID. */
     public List<Member> members() {
         List<Member> members = new ArrayList<>(voters);
         members.addAll(learners);
@@ -101,7 +102,7 @@ public record Membership(
         return members;
     }
 
-    /** Another store has this id. */
+    /** Returns whether the replica ID belongs to a different store. */
     public boolean givesToAnother(ReplicaId id, UUID storeUuid) {
         return member(id).filter(m -> !m.isStore(storeUuid)).isPresent();
     }
@@ -116,14 +117,14 @@ public record Membership(
         return new Membership(groupUuid, voters, more, retired, flush);
     }
 
-    /** The learner becomes a voter. */
+    /** Returns a copy in which the learner is a voter. */
     public Membership withPromoted(ReplicaId id) {
         List<Member> more = new ArrayList<>(voters);
         more.add(learner(id).orElseThrow());
         return new Membership(groupUuid, more, without(learners, id), retired, flush);
     }
 
-    /** Without the voter or learner; its id is retired. */
+    /** Returns a copy without the voter or learner, whose ID is retired. */
     public Membership without(ReplicaId id) {
         List<ReplicaId> more = new ArrayList<>(retired);
         more.add(id);
@@ -183,7 +184,11 @@ public record Membership(
                 .put(services);
     }
 
-    /** @throws IllegalArgumentException if the bytes are not an encoded membership */
+    /**
+     * Decodes the result of {@link #encode}.
+     *
+     * @throws IllegalArgumentException if the bytes are not an encoded membership
+     */
     public static Membership decode(ByteBuffer source) {
         ByteBuffer in = source.duplicate();
         byte version = in.remaining() < FIXED_BYTES ? 0 : in.get();

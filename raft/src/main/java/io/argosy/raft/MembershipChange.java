@@ -1,20 +1,20 @@
 package io.argosy.raft;
 
-/** One change of a group's membership; changes follow each other, never two at a time (thesis 4.1; R50). */
+/** A single change of a group's membership. Only one can be in progress at a time (Raft dissertation, 4.1; R50). */
 public sealed interface MembershipChange {
 
-    /** A new replica gets the log and counts for nothing yet (R51). */
+    /** Adds a learner, which receives the log but does not count toward a quorum (R51). */
     record AddLearner(Member member) implements MembershipChange {}
 
-    /** A learner that has caught up becomes a voter. */
+    /** Promotes a learner that has caught up to a voter. */
     record Promote(ReplicaId id) implements MembershipChange {}
 
-    /** A voter or learner leaves; its id is never used again (R37). */
+    /** Removes a voter or learner. Its ID is never reused (R37). */
     record Remove(ReplicaId id) implements MembershipChange {}
 
-    /** Changes which replica leads if it can; see {@link Member#priority()}. */
+    /** Changes a replica's leader priority; see {@link Member#priority()}. */
     record Prioritise(ReplicaId id, int priority) implements MembershipChange {}
 
-    /** Changes when an entry counts as durable (D3). */
+    /** Changes the flush mode, which defines when an entry counts as durable (D3). */
     record ChangeFlush(RaftConfig.Flush flush) implements MembershipChange {}
 }

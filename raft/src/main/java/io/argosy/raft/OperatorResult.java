@@ -2,18 +2,18 @@ package io.argosy.raft;
 
 import java.util.Optional;
 
-/** What became of a change of membership or a transfer of leadership. */
+/** The result of a membership change or leadership transfer. */
 public sealed interface OperatorResult {
 
-    /** A change: its entry is committed. A transfer: the target leads. What was only judged: nothing forbids it. */
+    /** Success: the change is committed, the transfer target is the leader, or a dry run found no obstacle. */
     record Done() implements OperatorResult {}
 
-    /** Nothing happened: ask the leader. */
+    /** The request had no effect and must be sent to the leader. */
     record NotLeader(Optional<ReplicaId> leader) implements OperatorResult {}
 
-    /** Nothing happened. */
+    /** The request was rejected and had no effect. */
     record Refused(Forbidden why) implements OperatorResult {}
 
-    /** Leadership ended meanwhile: the change may still commit. Look at the membership before asking again. */
+    /** Leadership was lost, and the change may still commit. Check the membership before retrying. */
     record Unknown() implements OperatorResult {}
 }

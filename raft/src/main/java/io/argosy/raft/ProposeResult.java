@@ -2,18 +2,21 @@ package io.argosy.raft;
 
 import java.util.Optional;
 
-/** The three outcomes of a proposal (R54): done, not done, unknown. */
+/** The result of a proposal, which was applied, was not applied, or has an unknown outcome (R54). */
 public sealed interface ProposeResult {
 
-    /** Durable on a majority and applied here. */
+    /** The entry is durable on a majority and applied on this replica. */
     record Committed(long index, long term) implements ProposeResult {}
 
-    /** Never entered any log: safe to retry at the leader. */
+    /** The entry was not appended to any log, so it is safe to retry at the leader. */
     record NotLeader(Optional<ReplicaId> leader) implements ProposeResult {}
 
-    /** Never entered any log: a bound is reached (uncommitted bytes, full disk, term not yet open). Retry later. */
+    /**
+     * The entry was not appended, because of too many uncommitted bytes, a full disk, or a leader that is not ready
+     * yet. It is safe to retry later.
+     */
     record Busy(String reason) implements ProposeResult {}
 
-    /** May still commit: retry only under the same identity. */
+    /** The entry may still commit. A retry must use the same identity, so that it is deduplicated. */
     record Indeterminate(long term) implements ProposeResult {}
 }

@@ -10,15 +10,15 @@ import java.util.TreeMap;
 /**
  * Settings of one replica.
  *
- * @param groupName name of the broker group, for people; identity is the group UUID
- * @param self this replica
- * @param peers where each replica of the group, this one included, listens for its peers, seen from here; a fault
- *     proxy or a changed address goes in here, never into the replicated state (D5)
- * @param listen where this replica listens for its peers
- * @param dataFolder exclusive to this replica
- * @param timing elections and heartbeats
- * @param limits bounds of memory and batches
- * @param storage the log on disk
+ * @param groupName the display name of the broker group; the group UUID is its identity
+ * @param self the ID of this replica
+ * @param peers the peer address of each replica, including this one, as reachable from this replica. A fault proxy or a
+ *     changed address is configured here, never in the replicated state (D5)
+ * @param listen the address on which this replica listens for its peers
+ * @param dataFolder the data directory, which no other replica may use
+ * @param timing the election and heartbeat timing
+ * @param limits the memory and batch limits
+ * @param storage the settings of the log on disk
  */
 public record RaftConfig(
         String groupName,
@@ -31,7 +31,7 @@ public record RaftConfig(
         Storage storage) {
 
     public RaftConfig {
-        // In the order of ids: a simulated run must not depend on the order of a hash.
+        // Sorted by ID, because a simulated run must not depend on hash order.
         peers = Collections.unmodifiableMap(new TreeMap<>(peers));
         if (!peers.containsKey(self)) {
             throw new IllegalArgumentException("peers " + peers.keySet() + " must include this replica, " + self);
@@ -39,11 +39,14 @@ public record RaftConfig(
     }
 
     /**
-     * @param tick granularity of all timing; 10 ms
-     * @param heartbeat between heartbeats of a leader; 50 ms. Longer detects a dead leader later, shorter costs CPU
-     * @param electionMin shortest election timeout, also the leader-stickiness span; 300 ms. Below pauses of the JVM
-     *     and the disk it causes needless elections
-     * @param electionMax longest election timeout; 600 ms
+     * Election and heartbeat timing.
+     *
+     * @param tick the granularity of all timers; 10 ms by default
+     * @param heartbeat the leader's heartbeat interval; 50 ms by default. A longer interval detects a failed leader
+     *     later, and a shorter one costs CPU
+     * @param electionMin the minimum election timeout, which is also the leader stickiness period; 300 ms by default. A
+     *     value below JVM and disk pauses causes needless elections
+     * @param electionMax the maximum election timeout; 600 ms by default
      */
     public record Timing(Duration tick, Duration heartbeat, Duration electionMin, Duration electionMax) {
         public static final Timing DEFAULT = new Timing(
@@ -73,13 +76,16 @@ public record RaftConfig(
     }
 
     /**
-     * @param batchBytesMax largest append to disk and to a peer; 1 MiB
-     * @param windowBytes sent to one peer and not yet answered; 8 MiB
-     * @param uncommittedBytesMax proposed and not yet committed; beyond it proposals are refused as busy; 256 MiB
-     * @param tailCacheBytes newest entries kept in memory for followers and consumers, for about a second; 32 MiB
-     * @param readerThreads threads that read entries from the disk; 2
-     * @param catchupBytesPerSecond rate at which this replica fetches snapshots and missing log from its peers; 100
-     *     MiB. Too high disturbs sends; too low, and new entries come faster than the replica catches up
+     * Memory, batch and rate limits.
+     *
+     * @param batchBytesMax the maximum size of an append to the disk or to a peer; 1 MiB by default
+     * @param windowBytes the maximum bytes in flight to one peer; 8 MiB by default
+     * @param uncommittedBytesMax the uncommitted bytes above which proposals are rejected as busy; 256 MiB by default
+     * @param tailCacheBytes the size of the cache that keeps the newest entries for about a second, for followers and
+     *     consumers; 32 MiB by default
+     * @param readerThreads the number of threads that read entries from the disk; 2 by default
+     * @param catchupBytesPerSecond the rate at which this replica fetches snapshots and missing log entries from its
+     *     peers; 100 MiB by default. A high rate slows down sends, and with a low rate the replica may never catch up
      */
     public record Limits(
             int batchBytesMax,
@@ -92,11 +98,13 @@ public record RaftConfig(
     }
 
     /**
-     * @param flush when an entry counts as durable on a replica
-     * @param segmentBytes size at which a segment is sealed; 1 GiB
-     * @param maxBytes bytes of log beyond which proposals are refused, reads go on; 0 = until the disk is full but for
-     *     a reserve of at most 64 MiB
-     * @param scrub how what lies on the disk is read again
+     * Settings of the log on disk.
+     *
+     * @param flush the flush mode, which defines when an entry counts as durable on a replica
+     * @param segmentBytes the size at which a segment is sealed; 1 GiB by default
+     * @param maxBytes the log size above which proposals are rejected while reads continue; 0 uses the whole disk
+     *     except for a reserve of at most 64 MiB
+     * @param scrub the settings of the background checksum verification
      */
     public record Storage(Flush flush, long segmentBytes, long maxBytes, Scrub scrub) {
         public static final Storage DEFAULT = new Storage(Flush.FSYNC, 1L << 30, 0);
@@ -107,18 +115,18 @@ public record RaftConfig(
     }
 
     /**
-     * Reading everything at rest, to find what rots before the second copy does.
+     * Settings of the scrubber, which rereads all stored data to find corruption while another copy is still intact.
      *
-     * @param interval in which all of it is read once; 7 days. Zero: only when an operator asks. Longer leaves damage
-     *     alone for longer, shorter wears the disk
-     * @param bytesPerSecond at most; 16 MiB, which is 5 % of a disk that reads 320 MiB/s. The first reading after a
-     *     start goes at this rate, later ones as slowly as the interval allows. Too high disturbs sends, too low makes
-     *     a reading of a large log take longer than the interval
+     * @param interval the period in which all data is read once; 7 days by default, and zero to scrub only on request.
+     *     A longer interval detects corruption later, and a shorter one wears the disk
+     * @param bytesPerSecond the maximum read rate; 16 MiB by default, which is 5 % of a disk that reads 320 MiB/s. The
+     *     first pass after startup uses this rate, and later passes are as slow as the interval allows. A high rate
+     *     slows down sends, and with a low rate a pass over a large log takes longer than the interval
      */
     public record Scrub(Duration interval, long bytesPerSecond) {
         public static final Scrub DEFAULT = new Scrub(Duration.ofDays(7), 16L << 20);
 
-        /** Only when an operator asks. */
+        /** Scrubs only when an operator requests it. */
         public static final Scrub NEVER = new Scrub(Duration.ZERO, DEFAULT.bytesPerSecond());
 
         public Scrub {
@@ -129,13 +137,13 @@ public record RaftConfig(
         }
     }
 
-    /** When an entry counts as durable on a replica. */
+    /** The flush mode, which defines when an entry counts as durable on a replica. */
     public enum Flush {
-        /** After fsync: survives the loss of power on all replicas at once. */
+        /** An entry is durable after fsync, so it survives a simultaneous power loss on all replicas. */
         FSYNC,
         /**
-         * After the write to the page cache, fsync every 100 ms: survives the death of every process, but entries
-         * acknowledged in the last moments before a majority of machines lost power are gone.
+         * An entry counts as durable once it is in the page cache, and fsync runs every 100 ms. Entries survive a crash
+         * of all processes, but the latest acknowledged entries are lost if a majority of machines lose power.
          */
         ASYNC
     }

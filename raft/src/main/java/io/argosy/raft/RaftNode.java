@@ -7,146 +7,145 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/**
- * One replica of one group, running. All methods may be called from any thread and none blocks on the disk or peers.
- */
+/** A running replica of a Raft group. Methods may be called from any thread and do not block on the disk or peers. */
 public interface RaftNode extends AutoCloseable {
 
     /**
-     * Asks for one entry. The listener is called exactly once: on the applier thread after {@link StateMachine#apply}
-     * returned for the run that holds the entry, or, when refused, on any thread, maybe before this returns. Hold no
-     * lock that a listener takes: the caller's thread may do some of the replica's work.
+     * Proposes one entry. The listener is called exactly once: on the applier thread after {@link StateMachine#apply}
+     * has returned for the entry's batch, or, on rejection, on any thread and possibly before this method returns.
+     * Callers must not hold a lock that a listener takes, because the calling thread may run the replica's event loop.
      *
-     * @param payload at most {@link Entry#PAYLOAD_BYTES_MAX}; must not change afterwards
-     * @param payloadCrc {@link Entry#crcOf(ByteBuffer)} of it
+     * @param payload at most {@link Entry#PAYLOAD_BYTES_MAX} bytes, which must not change afterwards
+     * @param payloadCrc the {@link Entry#crcOf(ByteBuffer)} of the payload
      */
     void propose(ByteBuffer payload, int payloadCrc, Consumer<ProposeResult> listener);
 
     /**
-     * Confirms leadership with a quorum round begun after this call (ReadIndex, thesis 6.4; R44), then waits until the
-     * index is applied here.
+     * Confirms leadership with a heartbeat round that starts after this call, then waits until the read index is
+     * applied locally (ReadIndex, Raft dissertation, 6.4; R44).
      *
-     * @return completes with the applied index; fails with {@link NotLeaderException}
+     * @return a future of the applied index, which fails with {@link NotLeaderException}
      */
     CompletableFuture<Long> readIndex();
 
     RaftStatus status();
 
     /**
-     * Creates the group from all of its seeds, which must all be empty; entry 1 records group UUID, replica ids and
-     * store UUIDs. Finishes a creation that was interrupted.
+     * Creates the group from the configured peers, whose stores must all be empty, or resumes an interrupted bootstrap.
+     * Entry 1 records the group UUID, the replica IDs and the store UUIDs.
      *
-     * @return completes with the group UUID once every seed has adopted the group durably; fails with {@link
-     *     BootstrapException}, whose text names the seed and what it answered
+     * @return a future of the group UUID that completes once every peer has durably joined. It fails with a
+     *     {@link BootstrapException} that names the peer and its response
      */
     CompletableFuture<UUID> bootstrap();
 
     /**
-     * Begins to read all files of this replica at rest and to compare their checksums, whatever the interval; what is
-     * damaged is repaired from peers.
+     * Starts verifying the checksums of all of this replica's files now, regardless of the scrub interval. Corrupt data
+     * is repaired from peers.
      *
-     * @param bytesPerSecond 0 for the configured rate
+     * @param bytesPerSecond the read rate, or 0 for the configured rate
      */
     void scrub(long bytesPerSecond);
 
     ScrubStatus scrubbed();
 
-    /** What operators change: the members of the group, and its leader. */
+    /** Returns the administrative operations: membership changes and leadership transfer. */
     Operations operations();
 
-    /** Reads of committed entries; for delivery, replay and tools. */
+    /** Returns the reader of committed entries, for delivery, replay and tools. */
     LogReader log();
 
-    /** Lets the log drop entries up to and including the index, whole segments at a time. */
+    /** Allows the log to delete entries up to and including the index. Only whole segments are deleted. */
     void trim(long upToIndex);
 
     /**
-     * The owner of the state machine takes no new commands for lack of space, or takes them again. To the group that is
-     * a full disk: a replica with room leads, if there is one (R35).
+     * Reports whether the application rejects new commands for lack of space. The group treats this as a full disk, and
+     * transfers leadership to a replica with free space if there is one (R35).
      */
     void refusesWrites(boolean refuses);
 
     /**
-     * Hands leadership over if it has it and another replica is fit to lead, else gives it up, then stops all threads;
-     * what was acknowledged is durable.
+     * Stops the replica and all its threads. A leader first transfers leadership to an eligible replica, or otherwise
+     * steps down. All acknowledged entries are durable.
      */
     @Override
     void close();
 
-    /** Only a leader does any of it; nothing is begun while {@link Forbidden} says why not. */
+    /** Administrative operations, which only the leader performs. {@link Forbidden} describes a rejection. */
     interface Operations {
 
         /**
-         * Adopts the empty store that answers at the address into the group, then adds it as a learner. May be
-         * repeated.
+         * Joins the empty store at the address to the group, then adds it as a learner. Safe to retry.
          *
-         * @param peerAddress host:port; where this replica's own configuration names the id, that address rules (D5)
+         * @param peerAddress the host:port; an address for this ID in the local configuration takes precedence (D5)
          * @param services see {@link Member#services()}
          */
         CompletableFuture<OperatorResult> addLearner(ReplicaId id, String peerAddress, String services);
 
         CompletableFuture<OperatorResult> promote(ReplicaId id);
 
-        /** A leader may remove itself: it hands over once its removal is committed. */
+        /** Removes a member. A leader may remove itself, and transfers leadership once the removal is committed. */
         CompletableFuture<OperatorResult> remove(ReplicaId id);
 
-        /** What {@link #remove} would be answered, with done for what it would begin; nothing changes. */
+        /** Validates a {@link #remove} without changing anything (dry run). */
         CompletableFuture<OperatorResult> judgeRemoval(ReplicaId id);
 
         CompletableFuture<OperatorResult> prioritise(ReplicaId id, int priority);
 
-        /** Changes when an entry counts as durable, on all replicas (D3). */
+        /** Changes the flush mode of all replicas (D3). */
         CompletableFuture<OperatorResult> changeFlush(RaftConfig.Flush flush);
 
-        /** @param to empty for the fittest voter */
+        /**
+         * Transfers leadership to another voter.
+         *
+         * @param to the target, or empty to select the best voter
+         */
         CompletableFuture<OperatorResult> transferLeadership(Optional<ReplicaId> to);
     }
 
-    /** Reads entries of the log, from the tail cache first. */
+    /** Reads log entries from the tail cache, or from the disk if they are not cached. */
     interface LogReader {
 
         long firstIndex();
 
         /**
-         * The index at which the oldest {@code bytes} of the log end. A trim up to there frees that much space, to
-         * within one file of the log. Callable on any thread, never touches the disk.
+         * Returns the index at which the oldest {@code bytes} of the log end. A trim up to that index frees that much
+         * space, to within one segment. May be called from any thread and does no disk I/O.
          */
         long indexBehind(long bytes);
 
-        /**
-         * The entry if it is in the tail cache; never touches the disk, callable on any thread.
-         */
+        /** Returns the entry if it is in the tail cache. May be called from any thread and does no disk I/O. */
         Optional<Entry> cached(long index);
 
         /**
-         * Entries from the index on, at least one, until the bytes are reached; on the bounded reader pool.
-         * Those from the disk share a buffer that may be much larger than they are: keep {@link Entry#owned}.
+         * Reads at least one entry and up to {@code bytesMax} bytes on the bounded reader pool. Entries read from the
+         * disk share a buffer that may be much larger than they are, so use {@link Entry#owned} to retain one.
          *
-         * @return fails with {@link DamagedEntryException} if the first entry is damaged on this disk, and with
-         *     {@link TrimmedException} if it was trimmed
+         * @return a future that fails with {@link DamagedEntryException} if the first entry is corrupt on this disk,
+         *     and with {@link TrimmedException} if it was trimmed
          */
         CompletableFuture<List<Entry>> read(long fromIndex, int bytesMax);
 
-        /** The same, on the calling thread, which may wait for the disk. Only for start-up, the applier and tools. */
+        /** Like {@link #read}, but blocks the calling thread on disk I/O. Only for startup, the applier and tools. */
         List<Entry> readBlocking(long fromIndex, int bytesMax);
 
         /**
-         * Entries that lie apart, straight from the disk with few large reads; on the calling thread, which waits for
-         * the disk. For callers that stream old entries on threads of their own.
+         * Reads non-contiguous entries directly from the disk with a few large reads, blocking the calling thread.
+         * Intended for callers that stream old entries on their own threads.
          *
-         * @param indexes ascending; those in [from, to) are meant
-         * @param room overwritten; the payloads of the entries are views of it, good until it is used again
-         * @return entries at the first of these indexes, as many as have room, at least one; an entry that is too large
-         *     for the room has its own
-         * @throws DamagedEntryException if the first one is damaged on this disk
-         * @throws TrimmedException if the first one was trimmed
+         * @param indexes ascending log indexes, of which the elements in [from, to) are read
+         * @param room the buffer to read into. The returned payloads are views of it and are valid until it is reused
+         * @return as many of the first requested entries as fit into the buffer, and at least one; an entry larger than
+         *     the buffer gets its own
+         * @throws DamagedEntryException if the first entry is corrupt on this disk
+         * @throws TrimmedException if the first entry was trimmed
          */
         default List<Entry> readBlocking(long[] indexes, int from, int to, ByteBuffer room) {
             return readBlocking(indexes[from], 1).subList(0, 1);
         }
     }
 
-    /** This replica does not lead, or could not confirm that it still does. */
+    /** This replica is not the leader, or could not confirm its leadership. */
     final class NotLeaderException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -155,7 +154,7 @@ public interface RaftNode extends AutoCloseable {
         }
     }
 
-    /** Not every seed is reachable and empty. */
+    /** Bootstrap failed because a configured peer is unreachable or its store is not empty. */
     final class BootstrapException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -164,7 +163,7 @@ public interface RaftNode extends AutoCloseable {
         }
     }
 
-    /** The entry's bytes fail their checksum here; other replicas may have it whole. */
+    /** The entry fails its checksum on this replica. Other replicas may have an intact copy. */
     final class DamagedEntryException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -173,7 +172,7 @@ public interface RaftNode extends AutoCloseable {
         }
     }
 
-    /** The entry may not be read yet: it is not committed here, or a snapshot takes the place of the log. */
+    /** The entry cannot be read yet: it is not committed locally, or a snapshot is replacing the log. */
     final class NotCommittedException extends IllegalArgumentException {
         private static final long serialVersionUID = 1L;
 
@@ -182,7 +181,7 @@ public interface RaftNode extends AutoCloseable {
         }
     }
 
-    /** The entry lies below the first index. */
+    /** The entry was trimmed: its index is below the first index of the log. */
     final class TrimmedException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 

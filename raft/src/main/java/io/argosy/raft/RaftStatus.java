@@ -5,19 +5,18 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * An immutable view of a node, readable from any thread.
+ * An immutable snapshot of a replica's status, readable from any thread.
  *
  * @param groupUuid empty while the store belongs to no group
- * @param membership in force here, committed or not
- * @param stranger the store is not a voter of the group it sees; it waits to be added
- * @param spareBytes of files that trims left: as good as free, since they go before anything is refused for want of
- *     space
- * @param diskFull new entries have no room: the disk is full, or the log as large as it may be
- * @param hollow the log lacks entries below {@code firstIndex} that the state still refers to; they are being fetched
- *     (D2)
- * @param catchup what is being fetched from a peer, if anything is
- * @param handingOverTo the target of a transfer of leadership, which this leader waits for
- * @param failure why the replica stopped, if it did
+ * @param membership the membership in effect on this replica, whether committed or not
+ * @param stranger whether the store is not a voter of the group that it sees, and is waiting to be added
+ * @param spareBytes the size of trimmed files kept for reuse. They count as free space, because they are deleted before
+ *     any write is rejected
+ * @param diskFull whether new entries do not fit, because the disk is full or the log has reached its maximum size
+ * @param hollow whether the replica is backfilling entries below {@code firstIndex} that the state still refers to (D2)
+ * @param catchup the transfer from a peer that is in progress, if any
+ * @param handingOverTo the target of the leadership transfer in progress, if any
+ * @param failure the reason why the replica stopped, if it did
  */
 public record RaftStatus(
         ReplicaId self,
@@ -54,14 +53,16 @@ public record RaftStatus(
     }
 
     /**
+     * The leader's view of one peer.
+     *
      * @param state PROBE, REPLICATE or SNAPSHOT
-     * @param caughtUp close enough to the end of the log to be promoted
-     * @param diskSlow or full
-     * @param hollow it lacks entries that the state refers to, or has not yet told this leader that it lacks none (D2)
-     * @param silent no stream, or no answer within the longest election timeout: changes of the membership count it as
-     *     gone
-     * @param silentNanos since its last answer, or since this leader leads
-     * @param answered it did answer this leader; if not, it is unknown for how long it was silent before
+     * @param caughtUp whether the peer is close enough to the end of the log to be promoted
+     * @param diskSlow whether the peer's disk is slow or full
+     * @param hollow whether the peer lacks entries that the state refers to, or has not reported its log range yet (D2)
+     * @param silent whether the peer has no stream or has not responded within the maximum election timeout; membership
+     *     changes then count it as failed
+     * @param silentNanos the time since the peer's last response, or since this leader was elected
+     * @param answered whether the peer has ever responded to this leader; if not, its earlier downtime is unknown
      */
     public record PeerStatus(
             ReplicaId id,
@@ -79,23 +80,23 @@ public record RaftStatus(
             long silentNanos,
             boolean answered) {
 
-        /** What the replica is to the group. */
+        /** The peer's role in the membership. */
         public enum Standing {
             VOTER,
             LEARNER,
-            /** Removed, and still told so. */
+            /** The peer was removed, and the leader still replicates to it so that it learns of its removal. */
             LEAVING
         }
     }
 
     /**
-     * Something large is on its way here.
+     * The progress of a bulk transfer from a peer to this replica.
      *
-     * @param what for people: snapshot, older log, damaged entries
-     * @param totalBytes 0 if it isn't known
+     * @param what a description for operators: snapshot, older log or damaged entries
+     * @param totalBytes the total size, or 0 if it is unknown
      */
     public record Catchup(String what, ReplicaId from, long doneBytes, long totalBytes) {}
 
-    /** Entries that fail their checksum on this replica's disk; never served. */
+    /** A range of entries that fail their checksums on this replica's disk. They are never served. */
     public record Damage(String file, long fromIndex, long toIndex, String detail) {}
 }

@@ -1,6 +1,6 @@
 package io.argosy.raft;
 
-/** What a replica currently is. */
+/** The Raft role of a replica. The documentation of package {@code io.argosy.raft.core} lists the transitions. */
 public enum Role {
     FOLLOWER,
     PRE_CANDIDATE,

@@ -3,15 +3,15 @@ package io.argosy.raft;
 import java.util.List;
 
 /**
- * How far the reading of all that lies at rest has got, and what it found since the process started.
+ * The scrubber's progress, and the corruption found since the process started.
  *
- * @param running a reading is under way
- * @param finished readings that came to their end
- * @param doneBytes of the one under way, or of the last one
- * @param totalBytes of the same
- * @param damaged places that were found to be damaged, by a reading or otherwise
- * @param repaired of these, what is whole again
- * @param open what is still damaged, for people
+ * @param running whether a pass is in progress
+ * @param finished the number of completed passes
+ * @param doneBytes the bytes verified in the current or last pass
+ * @param totalBytes the total bytes of that pass
+ * @param damaged the number of corrupt locations found by the scrubber or by other reads
+ * @param repaired the number of those locations that were repaired
+ * @param open descriptions of the unrepaired corruption, for operators
  */
 public record ScrubStatus(
         boolean running,

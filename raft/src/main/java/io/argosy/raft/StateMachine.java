@@ -7,89 +7,94 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a group replicates. Deterministic: reads the entry and its own state, nothing else, so that leader, followers
- * and restarts land on equal state (R59). Unless they say otherwise, methods run on the applier thread, in log order.
+ * The state machine that a Raft group replicates. It must be deterministic and read only the entry and its own state,
+ * so that all replicas reach the same state, also after a restart (R59). Unless stated otherwise, methods run on the
+ * applier thread, in log order.
  */
 public interface StateMachine {
 
-    /** Index up to which the state is already durable; the node replays everything after it after a start. */
+    /** Returns the index up to which the state is durable. At startup, the node replays all later entries. */
     long durableAppliedIndex();
 
     /**
-     * Applies a run of committed entries that follow each other without a gap (the first one is
-     * {@code lastApplied + 1}). On return, results of proposals are decided and the state is visible to readers.
+     * Applies a batch of consecutive committed entries that starts at {@code lastApplied + 1}. On return, the results
+     * of the proposals are decided and the state is visible to readers.
      *
-     * @throws NoRoomException if the state cannot be written now: the same run comes again, before anything else does
-     * @throws RuntimeException any other stops the replica (R42)
+     * @throws NoRoomException if the state cannot be written now; the same batch is retried before any other
+     * @throws RuntimeException on any other failure, which stops the replica (R42)
      */
     void apply(List<Entry> entries);
 
     /**
-     * False while the disk of the state is full. The replica then takes no new entries, and another one leads if it can
-     * (R35). Any thread.
+     * Returns false while the state's disk is full. The replica then accepts no new entries, and transfers leadership
+     * if it can (R35). May be called from any thread.
      */
     default boolean hasRoom() {
         return true;
     }
 
     /**
-     * Whether the log can be trimmed only after this command. Such a one is taken beyond {@link
-     * RaftConfig.Storage#maxBytes}, by two segments and one largest entry at most, if the disk has room. Any thread.
+     * Returns whether this command is needed to trim the log. If the disk has space, such a command may exceed
+     * {@link RaftConfig.Storage#maxBytes} by up to two segments plus one maximum-size entry. May be called from any
+     * thread.
      */
     default boolean makesRoom(ByteBuffer payload) {
         return false;
     }
 
     /**
-     * Writes the state, as it is at some applied index, into files of a folder that does not exist yet. On a thread of
-     * its own; applying goes on meanwhile. The files lie directly in the folder and don't change afterwards.
+     * Writes a snapshot of the state into a new directory. Runs on a separate thread while entries continue to be
+     * applied. The files must be directly in the directory and must not change afterwards.
      *
-     * @return the applied index that the files hold
+     * @return the applied index of the snapshot
      */
     long snapshot(Path folder) throws IOException;
 
     /**
-     * Replaces the state by one that {@link #snapshot} wrote, here or on another replica; durable on return. Leaves the
-     * files as they are, because after a crash in the middle it is called again with them. On the applier thread
-     * between two runs, or before the node starts.
+     * Durably replaces the state with a snapshot that {@link #snapshot} wrote on any replica. Must not modify the
+     * files, because the call is repeated after a crash. Runs on the applier thread between two batches, or before the
+     * node starts.
      *
-     * @throws IOException stops the replica
+     * @throws IOException if the snapshot cannot be restored, which stops the replica
      */
     void restore(Path folder) throws IOException;
 
     /**
-     * The lowest log index that the state still refers to: a replica whose log begins after it is hollow and fetches
-     * the rest (D2). Any thread. By default nothing below a snapshot is ever needed.
+     * Returns the lowest log index that the state still refers to. A replica whose log starts after it backfills the
+     * missing entries (D2). By default, no entry before a snapshot is needed. May be called from any thread.
      */
     default long neededFromIndex() {
         return Long.MAX_VALUE;
     }
 
-    /** Bytes of the files that hold the durable state, about. Any thread. */
+    /** Returns the approximate size of the durable state's files. May be called from any thread. */
     default long durableBytes() {
         return 0;
     }
 
     /**
-     * Reads one file of the durable state and compares its checksums, on a thread of its own.
+     * Verifies the checksums of one file of the durable state. Runs on a separate thread.
      *
-     * @param name the first file after this name, in the order of names, is read; empty for the very first
-     * @return empty if there is no further file
+     * @param name selects the first file whose name sorts after this name; empty for the first file
+     * @return the result, or empty if there are no more files
      */
     default Optional<CheckedFile> checkFileAfter(String name) {
         return Optional.empty();
     }
 
-    /** @param problem what is wrong and what to do, if something is */
+    /**
+     * The result of verifying one file.
+     *
+     * @param problem a description of the corruption and how to fix it, or empty if the file is intact
+     */
     record CheckedFile(String name, long sizeBytes, Optional<String> problem) {}
 
     /**
-     * This replica began or stopped leading. Called in a turn of the loop, on any thread; must not wait for anything,
-     * only pass it on.
+     * Called when this replica gains or loses leadership. Runs in the event loop, on any thread, and must not block.
      */
     default void roleChanged(RoleChange change) {}
 
-    /** The disk of the state is full. Nothing is lost, and the same call succeeds once there is room. */
+    /** The state's disk is full. No data is lost, and the same call succeeds once there is free space. */
     final class NoRoomException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 

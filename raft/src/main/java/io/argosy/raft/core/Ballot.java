@@ -5,9 +5,9 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Votes of one round. Only an explicit grant counts; this replica's own vote counts once it is durable (R1, R7). Voters
- * that answered LOST_MORE are counted too: their logs were longer than the candidate's, but they have lost the
- * additional entries.
+ * Counts the votes of one election round. Only an explicit grant counts, and this replica's own vote counts once it is
+ * durable (R1, R7). Also tracks the voters that responded with LOST_MORE: their logs were longer than the candidate's,
+ * but they have lost the additional entries.
  */
 final class Ballot {
 
@@ -40,12 +40,12 @@ final class Ballot {
         answered.add(voter);
     }
 
-    /** This voter has not answered yet. */
+    /** Returns whether the voter has not responded yet. */
     boolean waitsFor(ReplicaId voter) {
         return voters.contains(voter) && !answered.contains(voter);
     }
 
-    /** All voters answered, and none has an entry that the candidate lacks. */
+    /** Returns whether all voters have responded and none has an entry that the candidate lacks. */
     boolean nobodyHasMore() {
         return !voters.isEmpty()
                 && voters.stream().allMatch(voter -> granted.contains(voter) || lostMore.contains(voter));

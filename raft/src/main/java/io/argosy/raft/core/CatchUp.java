@@ -1,9 +1,9 @@
 package io.argosy.raft.core;
 
 /**
- * How much a replica may lack and still count as caught up (R51): at most {@link #ENTRIES_MAX} entries, and no further
- * than the leader's log reached one to two seconds ago. The second condition makes the first mean something when
- * entries are large, the first when nothing is written.
+ * Decides whether a replica has caught up (R51). It must be at most {@link #ENTRIES_MAX} entries behind, and have all
+ * entries that the leader had one to two seconds ago. The time condition matters when entries are large, and the count
+ * condition when nothing is being written.
  */
 final class CatchUp {
 
@@ -14,7 +14,7 @@ final class CatchUp {
     private long olderMark = Long.MAX_VALUE;
     private long newerMark = Long.MAX_VALUE;
 
-    /** A new leader counts everything that is in the log already as recent. */
+    /** Starts tracking for a new leader, which treats all existing entries as recent. */
     void begin(long lastIndex, long nowNanos) {
         markedNanos = nowNanos;
         olderMark = lastIndex;

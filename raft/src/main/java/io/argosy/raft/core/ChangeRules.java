@@ -10,8 +10,9 @@ import io.argosy.raft.core.PeerProgress.State;
 import java.util.Optional;
 
 /**
- * Which changes of membership a leader begins. Safety needs R49 and R50, which {@link RaftCore} checks first. The rules
- * here keep an operator from stopping the group or losing data: after a change, a majority of voters must still answer.
+ * Validates membership changes on the leader. {@link RaftCore} first checks the safety rules R49 and R50. The rules
+ * here prevent an operator from making the group unavailable or losing data: for example, a majority of the new voters
+ * must be responsive.
  */
 final class ChangeRules {
 
@@ -140,8 +141,7 @@ final class ChangeRules {
             if (peer.hasSaidWhatItHolds()) {
                 return denyLastCopy(peer.id, id);
             }
-            // Whether a replica that does not answer has lost its disk is unknown here. If it blocked every change, the
-            // group could never replace it.
+            // An unresponsive replica may have lost its disk. If it blocked every change, it could never be replaced.
             if (replicator.isLive(peer, nowNanos)) {
                 return deny(
                         Reason.NOT_HEARD_YET,

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The memberships that the log holds. The last one is in force, committed or not (thesis 4.1); a truncation that takes
- * it away puts the one before back in force (R50). Uncommitted ones of several terms may follow each other.
+ * The memberships in the log. The latest one is in effect even if it is uncommitted (Raft dissertation, 4.1), and
+ * truncating it restores the previous one (R50). Uncommitted memberships of several terms may follow each other.
  */
 final class ConfigHistory {
 
@@ -18,17 +18,17 @@ final class ConfigHistory {
         this.configs = new ArrayList<>(configs);
     }
 
-    /** What is in force; empty while this store belongs to no group. */
+    /** Returns the membership in effect, or empty while this store belongs to no group. */
     Optional<ConfigAt> current() {
         return configs.isEmpty() ? Optional.empty() : Optional.of(configs.get(configs.size() - 1));
     }
 
-    /** Index of what is in force, 0 if nothing is. */
+    /** Returns the log index of the membership in effect, or 0 if there is none. */
     long currentIndex() {
         return configs.isEmpty() ? 0 : configs.get(configs.size() - 1).index();
     }
 
-    /** What was in force at the index, as far back as it is still known (R25). */
+    /** Returns the membership that was in effect at the index, if it is still known (R25). */
     Optional<ConfigAt> at(long index) {
         for (int i = configs.size() - 1; i >= 0; i--) {
             if (configs.get(i).index() <= index) {
@@ -46,8 +46,8 @@ final class ConfigHistory {
     }
 
     /**
-     * Replaces the memberships up to the index by those that the log on disk holds: a repaired entry may hold another
-     * membership than was assumed. Returns whether another membership is in force now.
+     * Replaces the memberships up to the index with those on disk, because a repaired entry may contain a different
+     * membership than was assumed. Returns whether the membership in effect has changed.
      */
     boolean learn(List<ConfigAt> onDisk, long upTo) {
         Optional<ConfigAt> before = current();
@@ -62,7 +62,7 @@ final class ConfigHistory {
         return !current().equals(before);
     }
 
-    /** The log dropped the index and all after it. Returns whether another membership is in force now. */
+    /** Removes the memberships at and after the index. Returns whether the membership in effect has changed. */
     boolean truncateFrom(long index) {
         boolean changed = false;
         while (!configs.isEmpty() && currentIndex() >= index) {
@@ -75,13 +75,13 @@ final class ConfigHistory {
         return changed;
     }
 
-    /** The log starts again after a snapshot that carries this membership (R25). */
+    /** Resets the history to the membership of an installed snapshot (R25). */
     void resetTo(ConfigAt config) {
         configs.clear();
         configs.add(config);
     }
 
-    /** Nothing up to the index can be truncated any more. */
+    /** Discards the memberships that were superseded at or before the index, which can no longer be truncated. */
     void forgetBelow(long index) {
         while (configs.size() > 1 && configs.get(1).index() <= index) {
             configs.remove(0);

@@ -4,14 +4,16 @@ import io.argosy.raft.ReplicaId;
 import java.util.UUID;
 
 /**
- * @param storeUuid of this replica's store; a voter is (id, store UUID) (R36)
- * @param heartbeatNanos between heartbeats of a leader
- * @param electionMinNanos shortest election timeout and the stickiness span
- * @param electionMaxNanos longest election timeout, exclusive
- * @param batchBytesMax largest append message
- * @param windowBytes sent to one peer and not yet answered
- * @param uncommittedBytesMax proposed and not yet committed
- * @param tailBytesMax committed entries kept in memory for followers, newest first
+ * Settings of a {@link RaftCore}.
+ *
+ * @param storeUuid the UUID of this replica's store; a voter is identified by (ID, store UUID) (R36)
+ * @param heartbeatNanos the leader's heartbeat interval
+ * @param electionMinNanos the minimum election timeout, which is also the leader stickiness period
+ * @param electionMaxNanos the maximum election timeout, exclusive
+ * @param batchBytesMax the maximum size of an append request
+ * @param windowBytes the maximum bytes in flight to one peer
+ * @param uncommittedBytesMax the maximum size of the uncommitted entries
+ * @param tailBytesMax the maximum size of the newest committed entries that are kept in memory for followers
  */
 public record CoreConfig(
         ReplicaId self,

@@ -5,16 +5,16 @@ import io.argosy.raft.Membership;
 import io.argosy.raft.ReplicaId;
 import java.util.Optional;
 
-/** What the core said to an operator's request. */
+/** The core's immediate response to a membership change or leadership transfer request. */
 public sealed interface Decision {
 
-    /** The membership is in force; it is done once the entry is committed. */
+    /** The new membership is appended and in effect. The change is complete once the entry is committed. */
     record Appended(long index, long term) implements Decision {}
 
-    /** Only judged: nothing forbids it, and nothing was begun. */
+    /** The change passed validation, but was not started. */
     record Allowed(Membership next) implements Decision {}
 
-    /** The target will be asked to campaign; {@link RaftCore#handingOverTo} is empty again when that ended. */
+    /** A leadership transfer has started. {@link RaftCore#handingOverTo} becomes empty when it ends. */
     record HandingOver(ReplicaId target) implements Decision {}
 
     record NotLeader(Optional<ReplicaId> leader) implements Decision {}

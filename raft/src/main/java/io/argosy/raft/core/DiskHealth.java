@@ -1,11 +1,11 @@
 package io.argosy.raft.core;
 
-/** Whether this replica's disk lets it lead (docs/internals/raft-rules.md, 8). */
+/** Tracks whether the local disk is too slow or too full for a leader (docs/internals/raft-rules.md, section 8). */
 final class DiskHealth {
 
     /**
-     * In units of the longest election timeout; 12 s with default timing. By then a log that is too large has dropped
-     * its oldest entries, if that helps, and a disk that has room again does not fill up at once.
+     * Settling time in maximum election timeouts; 12 s with default timing. That is long enough for an oversized log to
+     * trim its oldest entries, and to show that freed space does not fill up again immediately.
      */
     private static final int SETTLED_TIMEOUTS = 20;
 
@@ -25,7 +25,11 @@ final class DiskHealth {
         this.electionMaxNanos = config.electionMaxNanos();
     }
 
-    /** @param oldestPendingNanos age of the oldest unfinished write or fsync, 0 if none */
+    /**
+     * Updates the slow-disk state.
+     *
+     * @param oldestPendingNanos the age of the oldest unfinished write or fsync, or 0 if there is none
+     */
     void pending(long oldestPendingNanos, long nowNanos) {
         if (oldestPendingNanos > electionMinNanos) {
             slow = true;
@@ -51,12 +55,12 @@ final class DiskHealth {
         return slow;
     }
 
-    /** The disk has no room for new entries, or had none a moment ago (R35). */
+    /** Returns whether the disk is full or was full recently (R35). */
     boolean isFull() {
         return wasFull;
     }
 
-    /** The disk stays full although old entries were dropped. */
+    /** Returns whether the disk is still full after there was enough time to trim old entries. */
     boolean staysFull(long nowNanos) {
         return full && nowNanos - fullSinceNanos >= SETTLED_TIMEOUTS * electionMaxNanos;
     }

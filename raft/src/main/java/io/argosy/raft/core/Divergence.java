@@ -3,9 +3,9 @@ package io.argosy.raft.core;
 import io.argosy.raft.ReplicaId;
 
 /**
- * Compares what this replica applied to what leaders say they applied, window by window ({@link WindowHash}). A
- * difference means that two replicas disagree about something committed. Which of them is right cannot be told, so this
- * one stops.
+ * Compares the hashes of the entries that this replica applied with the hashes that the leader reports
+ * ({@link WindowHash}). A mismatch means that two replicas disagree about a committed entry. It is unknown which is
+ * correct, so this replica stops.
  */
 final class Divergence {
 
@@ -17,7 +17,7 @@ final class Divergence {
     private final long[] toldHashes = new long[REMEMBERED];
     private long newestEnd;
 
-    /** Last index of the newest window that was applied here, 0 if none was. */
+    /** Returns the last index of the newest window applied locally, or 0 if there is none. */
     long newestEnd() {
         return newestEnd;
     }
@@ -34,7 +34,11 @@ final class Divergence {
         compare(slot, "a leader");
     }
 
-    /** @param endIndex 0 if the leader said nothing */
+    /**
+     * Records a hash that the leader reported, and compares it with the local hash.
+     *
+     * @param endIndex the last index of the window, or 0 if the leader reported no hash
+     */
     void told(ReplicaId leader, long endIndex, long hash) {
         if (endIndex == 0) {
             return;

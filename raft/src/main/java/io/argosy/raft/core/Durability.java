@@ -3,8 +3,8 @@ package io.argosy.raft.core;
 import java.util.ArrayDeque;
 
 /**
- * What of this replica's state is on stable storage. Requests to the append lane are remembered in order; each answer
- * attests the log as it was when the request was issued, minus what was truncated since.
+ * Tracks which entries and hard state are on stable storage. Write requests are recorded in order. Each completion
+ * confirms the log as it was when the request was issued, minus any entries truncated since.
  */
 final class Durability {
 
@@ -18,7 +18,7 @@ final class Durability {
         this.durableIndex = lastIndex;
     }
 
-    /** Highest index that is durable here; never beyond what the log holds now. */
+    /** Returns the highest locally durable index, which never exceeds the last index. */
     long durableIndex() {
         return durableIndex;
     }
@@ -27,7 +27,7 @@ final class Durability {
         return durableHardState;
     }
 
-    /** Notes a request and returns its sequence. */
+    /** Records a write request and returns its sequence number. */
     long issue(HardState hardState, long lastIndex) {
         lastSequence++;
         requests.add(new Request(lastSequence, hardState, lastIndex));
@@ -35,9 +35,9 @@ final class Durability {
     }
 
     /**
-     * Entries from the index on are replaced: the disk's answers for them must not count for their successors. Without
-     * the cap, the answer for "5 to 7 of term 2" would mark 5 to 7 of term 3 durable while they are still in memory
-     * (R39).
+     * Caps the pending requests at a truncation, so that their completions do not count for the replacement entries.
+     * Otherwise, the completion for entries 5 to 7 of term 2 would mark entries 5 to 7 of term 3 as durable while they
+     * are still in memory (R39).
      */
     void truncated(long fromIndex) {
         durableIndex = Math.min(durableIndex, fromIndex - 1);
@@ -47,8 +47,10 @@ final class Durability {
     }
 
     /**
-     * @param currentTerm answers to requests of an older term never advance the durable index (R39); the request that
-     *     carried the new term attests the same tail again
+     * Completes all write requests up to the sequence number.
+     *
+     * @param currentTerm the current term. Requests of older terms never advance the durable index (R39); the request
+     *     that carried the new term confirms the same entries again
      */
     void persisted(long sequence, long currentTerm) {
         if (sequence > lastSequence) {
@@ -63,7 +65,7 @@ final class Durability {
         }
     }
 
-    /** The log starts again after the index, durably: what was written before is gone. */
+    /** Records that the log was durably reset to start after the index, discarding all earlier writes. */
     void resetBehind(long index) {
         durableIndex = index;
         for (Request request : requests) {

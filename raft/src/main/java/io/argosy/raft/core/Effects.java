@@ -9,18 +9,20 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * What the driver must do after a turn of inputs, in this order: hand {@code persist} to the append lane, send
- * {@code sendNow}, apply up to {@code commitIndex}, answer reads, announce the role.
+ * The output of one event loop iteration, like etcd's Ready. The driver must, in this order, pass {@code persist} to
+ * the log writer, send {@code sendNow}, apply entries up to {@code commitIndex}, complete reads, and announce the role.
  *
- * <p>Order is safety: a vote or an acknowledgement is durable before any message tells of it (Raft paper, figure 2).
+ * <p>Safety depends on this order: a vote or an entry must be durable before any message reports it (Raft paper, figure
+ * 2).
  *
- * @param sendNow may leave before anything is durable
- * @param commitIndex apply up to here; never decreases
- * @param readsReady reads whose index is confirmed
- * @param readsFailed contexts of reads that this replica can no longer answer as leader
- * @param membership another one is in force: appended, adopted, or back after a truncation
- * @param logReads entries that followers need and the core no longer holds in memory
- * @param fetchSnapshot fetch one from this leader, unless that is already going on; then {@link RaftCore#beginInstall}
+ * @param sendNow the messages that may be sent before anything is durable
+ * @param commitIndex the index up to which entries must be applied; never decreases
+ * @param readsReady the reads whose read index is confirmed
+ * @param readsFailed the contexts of reads that failed because this replica is not the leader
+ * @param membership the new membership in effect, after an append, a bootstrap or a truncation
+ * @param logReads the entries that followers need and that are no longer in memory
+ * @param fetchSnapshot the leader from which to fetch a snapshot, unless a fetch is in progress; the driver then calls
+ *     {@link RaftCore#beginInstall}
  */
 public record Effects(
         Optional<Persist> persist,
@@ -34,14 +36,14 @@ public record Effects(
         Optional<ReplicaId> fetchSnapshot) {
 
     /**
-     * One request to the append lane, which is FIFO. Hard state precedes truncation, which precedes entries (R5). Once
-     * all of it is durable the driver calls {@link RaftCore#persisted} with {@code sequence}, then sends
-     * {@code sendAfterDurable}.
+     * One request to the log writer, which processes requests in FIFO order. It writes the hard state, then truncates,
+     * then appends (R5). Once everything is durable, the driver calls {@link RaftCore#persisted} with {@code sequence}
+     * and then sends {@code sendAfterDurable}.
      *
-     * @param sequence rises by one with each request
-     * @param term the core's term when it was issued (R39)
-     * @param truncateFrom drop this index and everything after it first
-     * @param prevTerm of the entry before {@code truncateFrom}
+     * @param sequence increases by one with each request
+     * @param term the core's term when the request was issued (R39)
+     * @param truncateFrom the first index to remove before appending
+     * @param prevTerm the term of the entry before {@code truncateFrom}
      */
     public record Persist(
             long sequence,
@@ -54,9 +56,13 @@ public record Effects(
 
     public record Outbound(ReplicaId to, Message message) {}
 
-    /** @param index the read may be served once this index is applied */
+    /**
+     * A read whose leadership check has succeeded.
+     *
+     * @param index the read may be served once this index is applied
+     */
     public record ReadReady(long context, long index) {}
 
-    /** Read entries from the log and hand them back by {@link RaftCore#logRead}. */
+    /** A request to read entries from the disk for a follower, and pass them to {@link RaftCore#logRead}. */
     public record LogRead(ReplicaId peer, long session, long fromIndex, int bytesMax) {}
 }

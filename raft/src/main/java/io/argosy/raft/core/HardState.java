@@ -4,15 +4,15 @@ import io.argosy.raft.ReplicaId;
 import java.util.Optional;
 
 /**
- * What must be durable before any message tells of it (Raft paper, figure 2; R1).
+ * The state that must be durable before any message reports it (Raft paper, figure 2; R1).
  *
- * @param reached the end of the log before this replica gave up lost entries. It may have acknowledged them, so it
- *     votes as if its log still ended there, until the log has grown as far again. {@link LogEnd#NONE} otherwise
+ * @param reached the end of the log before this replica discarded lost entries, or {@link LogEnd#NONE}. The replica may
+ *     have acknowledged those entries, so it votes as if its log still ended there until the log reaches that point
+ *     again
  */
 public record HardState(long term, Optional<ReplicaId> votedFor, LogEnd reached) {
     /**
-     * Entries that were written and not synced may be gone: where the log ended in the terms up to this one is unknown
-     * (D3).
+     * Returns a copy that marks the end of the log in this term as unknown, because unsynced entries may be lost (D3).
      */
     public HardState withUnknownEnd() {
         return new HardState(term, votedFor, new LogEnd(term, Long.MAX_VALUE));

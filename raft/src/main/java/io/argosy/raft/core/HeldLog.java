@@ -4,13 +4,12 @@ import io.argosy.raft.core.Message.AppendRequest;
 import java.util.OptionalLong;
 
 /**
- * Where the log of this replica ends, for votes, after it lost entries (docs/internals/raft-rules.md, 9). It may have
- * acknowledged every entry that it ever had. So it grants votes as if its log still ended at the old end, but campaigns
- * only with the entries that it can still send to others.
+ * Determines the last log position for elections after this replica has lost entries (docs/internals/raft-rules.md,
+ * section 9). The replica may have acknowledged every entry that it ever had. It therefore grants votes as if its log
+ * still reached the old end, but campaigns only with the entries that it can still send.
  *
- * <p>This ends when the log has grown as far as the old end again. It then holds either the same last entry, or an
- * entry of a later leader, which follows everything that was committed in earlier terms: nothing that was acknowledged
- * is missing.
+ * <p>This lasts until the log reaches the old end again. The log then has either the same last entry or an entry of a
+ * later leader, which follows all entries committed in earlier terms, so no acknowledged entry is missing.
  */
 final class HeldLog {
 
@@ -18,21 +17,19 @@ final class HeldLog {
     private final Durability durability;
     private final Shortfall shortfall;
 
-    /** No entry that was in the log when the process began has a higher term. */
+    /** The term at startup, which is an upper bound for the terms of the entries that were in the log then. */
     private final long restoredTerm;
-    /** The end of the log before lost entries were given up; part of the hard state. */
+    /** The end of the log before lost entries were discarded. Part of the hard state. */
     private LogEnd reached;
 
-    /** When an append of this leader first met entries here whose terms are lost. */
+    /** The time at which an append from this leader first encountered local entries whose terms are lost. */
     private OptionalLong unknownMetNanos = OptionalLong.empty();
 
-    /** The stream on which this leader was told that entries are missing here, and the index that was refused. */
+    /** The stream session and index of the last append that this replica rejected because of missing entries. */
     private long lossToldSession;
 
     private long lossToldIndex;
-    /**
-     * Once the log is durable up to here, it has everything that this leader counted as acknowledged before the loss.
-     */
+    /** The index at which the durable log again has all entries that this leader counted as acknowledged. */
     private OptionalLong broughtUpAt = OptionalLong.empty();
 
     HeldLog(LogView log, Durability durability, Shortfall shortfall, HardState restored) {
@@ -47,7 +44,7 @@ final class HeldLog {
         return reached;
     }
 
-    /** The end that this replica grants votes by: that of the longest log that it may have acknowledged. */
+    /** Returns the log end used to grant votes: that of the longest log that this replica may have acknowledged. */
     LogEnd end() {
         long atLeast = log.lastTerm();
         LogEnd end =
@@ -55,23 +52,23 @@ final class HeldLog {
         return end.orFurther(reached);
     }
 
-    /** The end that this replica campaigns with: that of the entries that it can still send to others. */
+    /** Returns the log end used to campaign: that of the entries that this replica can still send to others. */
     LogEnd offeredEnd(long commitIndex) {
         long lost = shortfall.firstLostBehind(commitIndex);
         long index = lost == 0 ? log.lastIndex() : lost - 1;
         return new LogEnd(log.termAt(index), index);
     }
 
-    /** Whether the log has every entry that it ever had. */
+    /** Returns whether the log still has every entry that it ever had. */
     boolean hasLostNothing(long commitIndex) {
         return !offeredEnd(commitIndex).isBehind(end());
     }
 
     /**
-     * Whether the first entry after the given end is lost here, and nothing proves that it was ever durable. The
-     * entries after it are useless without it. If all voters say so, the entry can be given up: had it been committed,
-     * a majority would have synced it, and all those copies would have to be damaged. While a snapshot is installed the
-     * answer is no, because repairs are not reported then.
+     * Returns whether the first entry after the given end is lost locally, and nothing proves that it was ever durable.
+     * The later entries are useless without it. If all voters report this, the entry can be discarded: a committed
+     * entry would have been synced by a majority, and all those copies would have to be corrupt. Returns false while a
+     * snapshot is being installed, because repairs are not reported then.
      */
     boolean hasLostWhatGoesBeyond(LogEnd end, long commitIndex) {
         long index = log.lastIndexWithTermAtMost(log.lastIndex(), end.term());
@@ -83,14 +80,14 @@ final class HeldLog {
                 && shortfall.isDoubtful(common + 1);
     }
 
-    /** Whether the term of the entry is lost too; the index may also be the one before the log. */
+    /** Returns whether the entry's term is lost. The index may also be the one just before the first index. */
     boolean isUnknown(long index) {
         return shortfall.isUnknown(index) || log.isUnknownFront(index);
     }
 
     /**
-     * Whether a lost entry can have had this term: terms never fall from one entry to the next, so the known terms
-     * around it are its bounds.
+     * Returns whether a lost entry can have had this term. Terms never decrease along the log, so the known terms on
+     * either side are its bounds.
      */
     boolean mayBeOfTerm(long index, long entryTerm) {
         long behind = shortfall.firstKnownBehind(index);
@@ -98,31 +95,31 @@ final class HeldLog {
     }
 
     /**
-     * Whether the entries after the index may count once a snapshot of that index is installed: the entry there is lost
-     * with its term, so it may be the one that the snapshot ends with.
+     * Returns whether acknowledged entries after the index may still matter once a snapshot of that index is installed.
+     * That is the case if the entry's term is lost, because the entry may then be the snapshot's last entry.
      */
     boolean mayHaveAcknowledgedBehind(long index, long snapshotTerm) {
         return index < log.lastIndex() && shortfall.isUnknown(index) && log.termAt(index) <= snapshotTerm;
     }
 
     /**
-     * What an append finds where entries are lost here with their terms.
+     * Describes how an append request relates to local entries whose terms are lost.
      *
-     * @param first the first such entry that is not committed; 0 if there is none
-     * @param hidesPrevious the entry that the append must follow is lost, or lies after a lost one
-     * @param isReplaced the leader's entries take the place of the lost ones
+     * @param first the index of the first such entry that is not committed, or 0 if there is none
+     * @param hidesPrevious whether the request's previous entry is lost or follows a lost entry
+     * @param isReplaced whether the leader's entries replace the lost entries
      */
     record Gap(long first, boolean hidesPrevious, boolean isReplaced) {
 
         private static final Gap NONE = new Gap(0, false, false);
 
-        /** Where the leader should try next; the hint is where it would try if nothing were lost. */
+        /** Lowers the rejection hint to before the gap if the gap hides the request's previous entry. */
         long before(long hint) {
             return hidesPrevious ? Math.min(hint, first - 1) : hint;
         }
     }
 
-    /** Returns {@link Gap#NONE} if no entry is lost with its term. */
+    /** Returns the gap that affects the request, or {@link Gap#NONE} if no entry has lost its term. */
     Gap gap(AppendRequest m, long commitIndex, long nowNanos, long spanNanos) {
         boolean replaced = replacesUnknown(commitIndex, m.commitIndex(), nowNanos, spanNanos);
         long first = shortfall.firstUnknownBehind(commitIndex);
@@ -134,8 +131,9 @@ final class HeldLog {
     }
 
     /**
-     * Whether the leader's entries replace those that are lost here with their terms. Not at once: other replicas may
-     * commit the lost entries meanwhile, and then the file is repaired and nothing is truncated.
+     * Returns whether the leader's entries replace the local entries whose terms are lost. This happens only after a
+     * delay, because other replicas may commit those entries meanwhile, and the file is then repaired without a
+     * truncation.
      */
     private boolean replacesUnknown(long commitIndex, long leaderCommitIndex, long nowNanos, long spanNanos) {
         long unknown = shortfall.firstUnknownBehind(commitIndex);
@@ -151,26 +149,27 @@ final class HeldLog {
 
     // ------------------------------------------------------------------------------ the old end of the log
 
-    /** To be called before the end of the log is given up. */
+    /** Remembers the current end of the log. Must be called before lost entries are discarded. */
     void rememberEnd() {
         reached = end();
     }
 
-    /** This replica has acknowledged an entry that it does not have. */
+    /** Records that this replica has acknowledged an entry that it no longer has. */
     void rememberLoss(LogEnd acknowledged) {
         reached = acknowledged.orFurther(reached);
     }
 
-    /** The leader was told on this stream that what it sent does not follow the log here. */
+    /** Records that an append on this stream was rejected because it does not match the local log. */
     void refused(long session, long prevIndex) {
         lossToldSession = session;
         lossToldIndex = prevIndex;
     }
 
     /**
-     * Notes how far the leader's new stream must bring the log. A new stream begins after the last entry that the
-     * leader counts as acknowledged. If that entry is here, so are all before it. If it was refused, the leader counts
-     * from nothing again (R36), and its next append below that index says how far it had committed.
+     * Determines the index up to which the leader must resend the log. A new stream starts after the last entry that
+     * the leader counts as acknowledged. If this replica has that entry, it has all earlier entries. If it rejected the
+     * append, the leader resets its match index (R36), and the next append below that index carries the leader's commit
+     * index.
      */
     void noteBeingBroughtUp(AppendRequest m, long term) {
         if (reached.isUnknown() && reached.term() == term && broughtUpAt.isEmpty()) {
@@ -181,8 +180,8 @@ final class HeldLog {
     }
 
     /**
-     * To be called when more is durable. Forgets the old end of the log once everything acknowledged up to there is
-     * here again, or can no longer be committed.
+     * Clears the remembered log end once all entries acknowledged up to it are restored or can no longer be committed.
+     * Must be called when the durable index advances.
      */
     void forgetWhatIsHereAgain(long term, long commitIndex) {
         if (reached.equals(LogEnd.NONE)) {
@@ -201,9 +200,9 @@ final class HeldLog {
     }
 
     /**
-     * Whether the leader to which the lost entries were acknowledged has sent them again. It no longer counts them as
-     * held here, and this log has everything that was committed at that time, followed by an entry of the leader's
-     * term.
+     * Returns whether the leader to which the lost entries were acknowledged has resent them. The leader then no longer
+     * counts the lost copies, and this log has all entries that were committed at that time, followed by an entry of
+     * the leader's term.
      */
     private boolean isBroughtUp(long term) {
         return reached.isUnknown()

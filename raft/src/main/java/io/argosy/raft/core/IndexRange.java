@@ -1,6 +1,6 @@
 package io.argosy.raft.core;
 
-/** Log indexes, both ends included. */
+/** An inclusive range of log indexes. */
 public record IndexRange(long from, long to) {
     public IndexRange {
         if (from < 1 || to < from) {

@@ -1,12 +1,12 @@
 package io.argosy.raft.core;
 
 /**
- * Append messages to one peer that are not answered yet, oldest first. An answer frees everything up to its index and a
- * reset frees all, so the byte count cannot drift from the messages it stands for (R28).
+ * The unacknowledged append requests to one peer, oldest first. A response frees all requests up to its index and a
+ * reset frees all of them, so the byte count cannot leak (R28).
  */
 final class Inflight {
 
-    /** Few large messages beat many small ones: what doesn't fit waits and leaves in one batch. */
+    /** Maximum requests in flight. Further entries wait and are sent as one batch, which is more efficient. */
     static final int MESSAGES_MAX = 64;
 
     private final long[] lastIndexes = new long[MESSAGES_MAX];

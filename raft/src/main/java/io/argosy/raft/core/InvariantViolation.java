@@ -1,8 +1,8 @@
 package io.argosy.raft.core;
 
 /**
- * A rule that Raft's safety rests on does not hold here. The replica must stop: a dead replica is safer than a wrong
- * one. The text carries the evidence; nothing may catch this and go on.
+ * Thrown when a Raft safety invariant is violated. The replica must stop, because a stopped replica is safer than an
+ * incorrect one. The message contains the evidence. Code must never catch this exception and continue.
  */
 public final class InvariantViolation extends RuntimeException {
     private static final long serialVersionUID = 1L;

@@ -1,12 +1,14 @@
 package io.argosy.raft.core;
 
-/** Where a log ends; logs are compared by it (Raft paper, section 5.4.1). */
+/** The term and index of a log's last entry, by which elections compare logs (Raft paper, section 5.4.1). */
 public record LogEnd(long term, long index) {
 
-    /** Of a log that never held anything. */
+    /** The end of a log that has never had an entry. */
     public static final LogEnd NONE = new LogEnd(0, 0);
 
-    /** Only the term is known: a log with an entry of a later term is longer. */
+    /**
+     * Returns whether only the term is known. Only a log with an entry of a later term then counts as more up to date.
+     */
     public boolean isUnknown() {
         return index == Long.MAX_VALUE;
     }

@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * The log as the core knows it: first and last index, the term of every index, and the newest entries in memory. Terms
- * are kept as the first index of each, so that any index is judged without I/O.
+ * The core's in-memory view of the log: the first and last index, the term of every index, and the newest entries. It
+ * stores the first index of each term, so the term of any index is known without I/O.
  *
  * <pre>
- *   firstIndex - 1        term known, entry gone
- *   firstIndex  ..        on disk only
- *   tailFirst   ..        on disk and in memory
- *   handed + 1  .. last   in memory, not yet handed to the append lane
+ * firstIndex - 1        term known, entry trimmed
+ * firstIndex  ..        on disk only
+ * tailFirst   ..        on disk and in memory
+ * handed + 1  .. last   in memory, not yet passed to the log writer
  * </pre>
  */
 final class LogView {
@@ -25,15 +25,16 @@ final class LogView {
     private long firstIndex;
     private long lastIndex;
 
-    // Ascending in both; the last pair whose start is at or below an index has its term.
+    // Parallel ascending arrays. The term of an index is that of the last start at or below the index.
     private long[] termStarts = new long[8];
     private long[] termValues = new long[8];
     private int termCount;
 
-    /** False if the log's first file is lost, and with it the term of {@code firstIndex - 1}. */
+    /** Whether the term of {@code firstIndex - 1} is known. False if the first segment is lost. */
     private boolean frontKnown;
 
-    // Entries tailFirst..lastIndex at [index & mask]; cumulative counts frame bytes since the process began.
+    // Ring buffer of the entries tailFirst..lastIndex, at [index & mask]. The cumulative array has the running total of
+    // frame bytes since startup.
     private Entry[] ring;
     private long[] cumulative;
     private int mask;
@@ -71,12 +72,12 @@ final class LogView {
         return firstIndex == 1 || (!terms.isEmpty() && terms.get(0).firstIndex() < firstIndex);
     }
 
-    /** Whether the index is the one before the log, and its term is lost. */
+    /** Returns whether the index is {@code firstIndex - 1} and its term is lost. */
     boolean isUnknownFront(long index) {
         return !frontKnown && index == firstIndex - 1;
     }
 
-    /** Sets the term of the index before an empty log, as the leader told it. */
+    /** Sets the lost term of the index before an empty log to the term that the leader reported. */
     void knowFront(long index, long term) {
         if (isUnknownFront(index) && lastIndex == index) {
             pushTerm(index, term);
@@ -96,12 +97,12 @@ final class LogView {
         return termValues[termCount - 1];
     }
 
-    /** Lowest index whose entry is in memory; {@code lastIndex + 1} if none is. */
+    /** Returns the lowest index whose entry is in memory, or {@code lastIndex + 1} if there is none. */
     long tailFirst() {
         return tailFirst;
     }
 
-    /** Term of an index from {@code firstIndex - 1} to {@code lastIndex}. */
+    /** Returns the term of an index from {@code firstIndex - 1} to {@code lastIndex}. */
     long termAt(long index) {
         if (index < firstIndex - 1 || index > lastIndex) {
             throw new InvariantViolation(
@@ -115,8 +116,8 @@ final class LogView {
     }
 
     /**
-     * Highest index at or below the given one whose term is at most the given one, {@code firstIndex - 1} if there is
-     * none that is still known. Both sides of a conflict skip whole terms by it.
+     * Returns the highest index at or below {@code index} whose term is at most {@code term}, or {@code firstIndex - 1}
+     * if there is none. The leader and the follower use it to skip whole terms when their logs conflict.
      */
     long lastIndexWithTermAtMost(long index, long term) {
         long candidate = Math.min(index, lastIndex);
@@ -149,7 +150,7 @@ final class LogView {
         }
     }
 
-    /** Drops the index and everything after it. */
+    /** Removes the entries at and after the index. */
     void truncateFrom(long index) {
         if (index <= firstIndex - 1 || index > lastIndex) {
             throw new InvariantViolation(
@@ -174,7 +175,7 @@ final class LogView {
         }
     }
 
-    /** The entry, which must be in memory. */
+    /** Returns the entry, which must be in memory. */
     Entry get(long index) {
         if (index < tailFirst || index > lastIndex) {
             throw new InvariantViolation("entry " + index + " asked of tail [" + tailFirst + ", " + lastIndex + "]");
@@ -182,12 +183,12 @@ final class LogView {
         return ring[(int) index & mask];
     }
 
-    /** Frame bytes of the entries after the index, as far as they are in memory. */
+    /** Returns the frame bytes of the in-memory entries after the index. */
     long bytesBehind(long index) {
         return cumulativeLast - cumulativeAt(Math.min(index, lastIndex));
     }
 
-    /** Entries from the index on, at least one, at most the given frame bytes; they must be in memory. */
+    /** Returns at least one entry and up to {@code bytesMax} frame bytes. The entries must be in memory. */
     List<Entry> slice(long from, int bytesMax) {
         long limit = cumulativeAt(from - 1) + bytesMax;
         long to = from;
@@ -201,19 +202,19 @@ final class LogView {
         return copy(from, to);
     }
 
-    /** Frame bytes of the entries from..to, which must be in memory. */
+    /** Returns the frame bytes of the entries from..to, which must be in memory. */
     long bytesOf(long from, long to) {
         return cumulativeAt(to) - cumulativeAt(from - 1);
     }
 
-    /** Forgets the oldest entries beyond the byte bound, none after {@code upTo}. */
+    /** Evicts the oldest entries from memory until the size limit is met, but no entry after {@code upTo}. */
     void evict(long upTo, long tailBytesMax) {
         while (tailFirst <= upTo && tailFirst <= lastIndex && cumulativeLast - cumulativeBeforeTail > tailBytesMax) {
             dropOldest();
         }
     }
 
-    /** The log on disk now begins at the index. */
+    /** Records that the log on disk was trimmed and now starts at the index. */
     void trim(long newFirstIndex) {
         if (newFirstIndex <= firstIndex) {
             return;
@@ -235,7 +236,7 @@ final class LogView {
         termCount -= drop;
     }
 
-    /** The log starts again after a snapshot. */
+    /** Resets the log to be empty and start after an installed snapshot. */
     void resetBehind(long index, long term) {
         for (long i = tailFirst; i <= lastIndex; i++) {
             clearSlot(i);
@@ -253,9 +254,9 @@ final class LogView {
     }
 
     /**
-     * Older entries are on disk again, so the log begins at a lower index.
+     * Lowers the first index after older entries were backfilled.
      *
-     * @param older the terms of the entries before the old beginning
+     * @param older the terms of the entries before the previous first index
      */
     void prepend(long newFirstIndex, List<TermStart> older) {
         if (newFirstIndex >= firstIndex) {
@@ -274,9 +275,9 @@ final class LogView {
             }
         }
         for (int i = 0; i < count; i++) {
-            // The older terms are also right about the entry before the old beginning. A log that was opened there
-            // knows only the last of them, and term 0 of index 0. If the first file is lost, the term that was assumed
-            // for the old beginning may be lower than the older terms say.
+            // The backfilled terms also cover the entry before the previous first index. A log that was opened at that
+            // index knows only the last of those terms, and term 0 for index 0. If the first segment is lost, the term
+            // assumed for the previous first index may be lower than the backfilled terms.
             boolean applies = i == count - 1 || starts[i + 1] > oldFirst;
             if (applies && (termCount == 0 || values[i] >= termValues[termCount - 1])) {
                 pushTerm(Math.max(starts[i], oldFirst), values[i]);
@@ -286,7 +287,7 @@ final class LogView {
         frontKnown = isFrontIn(older);
     }
 
-    /** Replaces the terms up to the index; the entries stay as they are. */
+    /** Replaces the terms up to the index, without changing the entries. */
     void learn(List<TermStart> terms, long upTo) {
         if (upTo < firstIndex) {
             return;
@@ -299,7 +300,7 @@ final class LogView {
         termStarts = new long[count + terms.size() + 1];
         termValues = new long[count + terms.size() + 1];
         termCount = 0;
-        // The log on disk may have been trimmed further than is known here: terms that it no longer names stay.
+        // The log on disk may be trimmed further than this view. Keep the terms that it no longer lists.
         long saidFrom = terms.isEmpty() ? Long.MAX_VALUE : terms.get(0).firstIndex();
         for (int i = 0; i < count && starts[i] <= upTo; i++) {
             if (i == 0 || starts[i] < saidFrom) {
@@ -322,7 +323,7 @@ final class LogView {
         }
     }
 
-    /** The store wrote entry 1 of term 0 by itself when it was adopted. */
+    /** Records entry 1 of term 0, which the store wrote directly when it joined the group. */
     void born() {
         if (lastIndex != 0) {
             throw new InvariantViolation("adopted with a log up to " + lastIndex);
@@ -336,7 +337,7 @@ final class LogView {
         return handed < lastIndex || truncateFrom.isPresent();
     }
 
-    /** What to truncate before {@link #takeUnhanded} is appended. */
+    /** Returns and clears the pending truncation, which must be written before the entries of {@link #takeUnhanded}. */
     OptionalLong takeTruncation() {
         OptionalLong taken = truncateFrom;
         truncateFrom = OptionalLong.empty();

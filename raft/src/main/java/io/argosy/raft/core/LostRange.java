@@ -1,11 +1,12 @@
 package io.argosy.raft.core;
 
 /**
- * Entries that fail their checksums on this disk, or are missing from it; both ends included.
+ * An inclusive range of entries that are corrupt or missing on the local disk.
  *
- * @param termsKnown the terms of these entries are known, so that a peer's copy can be told from another entry
- * @param doubtful nothing proves that they were ever durable here: a write may have been torn. Otherwise this replica
- *     may have acknowledged them
+ * @param termsKnown whether the terms of these entries are known, so that a peer's copy can be verified as the same
+ *     entry
+ * @param doubtful whether nothing proves that the entries were ever durable locally, as after a torn write. Otherwise
+ *     this replica may have acknowledged them
  */
 public record LostRange(long from, long to, boolean termsKnown, boolean doubtful) {
     public LostRange {

@@ -3,21 +3,21 @@ package io.argosy.raft.core;
 import io.argosy.raft.Entry;
 import java.util.List;
 
-/**
- * What replicas say to each other. Every message carries the sender's term; the receiver judges it when it steps it.
- */
+/** A Raft protocol message between replicas. Every message carries the sender's term, which the receiver checks. */
 public sealed interface Message {
 
     long term();
 
     /**
-     * @param term the candidate's term; for a pre-vote the term it would campaign in
-     * @param transfer asked to campaign by the leader: voters ignore stickiness (R13)
-     * @param leaderLost the candidate knows that the leader's process has died
-     * @param hollow a pre-vote of a replica that lacks bodies: a voter that lacks none and could lead should campaign
-     *     instead (D2)
-     * @param givesUp every voter has answered in this term that it has no entry which this log lacks: voters whose logs
-     *     were longer must give up the lost entries
+     * A RequestVote or PreVote request.
+     *
+     * @param term the candidate's term; for a pre-vote, the term in which it would campaign
+     * @param transfer whether this is a leadership transfer, in which case voters ignore leader stickiness (R13)
+     * @param leaderLost whether the candidate knows that the leader's process has died
+     * @param hollow whether this is a pre-vote of a backfilling replica, in which case an eligible voter with a
+     *     complete log should campaign instead (D2)
+     * @param givesUp whether every voter has responded in this term that it has no entry that the candidate lacks.
+     *     Voters whose logs were longer must then abandon their lost entries
      */
     record VoteRequest(
             long term,
@@ -30,7 +30,7 @@ public sealed interface Message {
             boolean givesUp)
             implements Message {
 
-        /** A request that gives up no entries. */
+        /** Creates a request that does not ask voters to abandon lost entries. */
         public VoteRequest(
                 long term,
                 long lastIndex,
@@ -49,7 +49,7 @@ public sealed interface Message {
 
     record VoteResponse(long term, boolean granted, boolean preVote, Refusal refusal) implements Message {}
 
-    /** Why a vote was not granted; operators read these. */
+    /** The reason why a vote was not granted. These values are shown to operators. */
     enum Refusal {
         NONE,
         LEADER_ALIVE,
@@ -59,15 +59,18 @@ public sealed interface Message {
         UNKNOWN_MEMBER,
         CANDIDATE_HOLLOW,
         /**
-         * The voter's log was longer, but the first entry that the candidate lacks is lost there, and nothing proves
-         * that it was ever durable.
+         * The voter's log was longer, but it has lost the first entry that the candidate lacks, and nothing proves that
+         * the entry was ever durable.
          */
         LOST_MORE
     }
 
     /**
-     * @param session of the append stream, {@link RaftCore#peerReset}; comes back in the response (R27)
-     * @param acknowledged the receiver has told this leader that it holds the entry at {@code prevIndex} durably
+     * An AppendEntries request.
+     *
+     * @param session identifies the append stream ({@link RaftCore#peerReset}), and is echoed in the response (R27)
+     * @param acknowledged whether the receiver has previously acknowledged the entry at {@code prevIndex} to this
+     *     leader
      */
     record AppendRequest(
             long term,
@@ -80,10 +83,13 @@ public sealed interface Message {
             implements Message {}
 
     /**
-     * @param index accepted: highest index that matches and is durable at the follower; rejected: the refused prevIndex
-     * @param hintTerm rejected: the follower's term at {@code hintIndex}
-     * @param hintIndex rejected: highest index at which the logs may still agree, below the refused one
-     * @param diskSlow or full: it should not lead
+     * The response to an AppendEntries request.
+     *
+     * @param index if accepted, the highest index that matches and is durable on the follower; if rejected, the
+     *     request's prevIndex
+     * @param hintTerm if rejected, the follower's term at {@code hintIndex}
+     * @param hintIndex if rejected, the highest index below the rejected one at which the logs may still match
+     * @param diskSlow whether the follower's disk is slow or full, so that it should not become the leader
      */
     record AppendResponse(
             long term,
@@ -97,21 +103,27 @@ public sealed interface Message {
             implements Message {}
 
     /**
-     * @param commitIndex the sender's: the receiver commits no more of it than appends have verified (R18)
-     * @param readRound highest ReadIndex round begun; an answer confirms all rounds up to it (R44)
-     * @param windowEnd last index of the newest window that the sender applied whole ({@link WindowHash}), 0 if none
-     * @param windowHash of that window: the receiver's must be the same
+     * The leader's heartbeat.
+     *
+     * @param commitIndex the leader's commit index; the receiver commits only entries that appends have verified (R18)
+     * @param readRound the latest ReadIndex round; a response confirms all rounds up to it (R44)
+     * @param windowEnd the last index of the newest window that the leader has fully applied ({@link WindowHash}), or 0
+     * @param windowHash the hash of that window, which must equal the receiver's hash
      */
     record Heartbeat(long term, long commitIndex, long readRound, long session, long windowEnd, long windowHash)
             implements Message {
 
-        /** One that says nothing of what was applied. */
+        /** Creates a heartbeat without a window hash. */
         public Heartbeat(long term, long commitIndex, long readRound, long session) {
             this(term, commitIndex, readRound, session, 0, 0);
         }
     }
 
-    /** @param completeFrom from here to the end of its log the sender holds everything (D2) */
+    /**
+     * The response to a heartbeat.
+     *
+     * @param completeFrom the index from which the sender's log has no trimmed or corrupt entries (D2)
+     */
     record HeartbeatResponse(
             long term,
             long readRound,
@@ -122,18 +134,20 @@ public sealed interface Message {
             long completeFrom)
             implements Message {}
 
-    /** The receiver must campaign at once (thesis 3.10). */
+    /** Tells the target of a leadership transfer to campaign immediately (Raft dissertation, 3.10). */
     record TimeoutNow(long term) implements Message {}
 
     /**
-     * What the receiver needs next was trimmed: it must fetch a snapshot from the sender, unless it holds the entry
-     * that the sender still knows.
+     * Tells a follower that the next entries it needs were trimmed. The follower must fetch a snapshot from the sender,
+     * unless it has the entry at {@code prevIndex}.
      *
-     * @param prevIndex last index below the sender's log
-     * @param prevTerm its term
+     * @param prevIndex the index just before the sender's first index
+     * @param prevTerm the term of that entry
      */
     record SnapshotOffer(long term, long prevIndex, long prevTerm) implements Message {}
 
-    /** Best effort: the sender stops leading, so that the others need not wait for an election timeout. */
+    /**
+     * A best-effort notice that the leader has stepped down, so that followers need not wait for an election timeout.
+     */
     record LeaderResigned(long term) implements Message {}
 }

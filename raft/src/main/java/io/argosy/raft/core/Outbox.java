@@ -6,7 +6,10 @@ import io.argosy.raft.core.Message.AppendResponse;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Messages of this turn, in two lanes: those that may leave at once, and those that wait for the disk (D29). */
+/**
+ * The outgoing messages of one event loop iteration, in two lists: those that can be sent immediately, and those that
+ * must wait for a disk write (D29).
+ */
 final class Outbox {
 
     private ArrayList<Outbound> now = new ArrayList<>();
@@ -16,7 +19,7 @@ final class Outbox {
         now.add(new Outbound(to, message));
     }
 
-    /** Leaves once everything that changed up to and including this turn is durable. */
+    /** Queues a message that is sent once all changes up to and including this iteration are durable. */
     void afterDurable(ReplicaId to, Message message) {
         if (message instanceof AppendResponse later && !afterDurable.isEmpty()) {
             Outbound last = afterDurable.get(afterDurable.size() - 1);
@@ -27,7 +30,9 @@ final class Outbox {
         afterDurable.add(new Outbound(to, message));
     }
 
-    /** One answer for all appends of a turn: a match up to an index says the same of every index below. */
+    /**
+     * Returns whether the later response makes the earlier one redundant. A match implies a match of all lower indexes.
+     */
     private static boolean covers(AppendResponse later, AppendResponse earlier) {
         return !later.rejected()
                 && !earlier.rejected()
@@ -36,7 +41,7 @@ final class Outbox {
                 && later.index() >= earlier.index();
     }
 
-    /** The term changed: messages that still wait for the disk are of an older term, and are dropped. */
+    /** Drops the messages that wait for a disk write. Called on a term change, which makes them obsolete. */
     void dropAfterDurable() {
         afterDurable.clear();
     }

@@ -1,18 +1,16 @@
 package io.argosy.raft.core;
 
 /**
- * How long a silence must last until it means that a replica is gone (R61). A stream hides lost packets and shows them
- * as silences: it sends again after 200 ms, then after 400, 800 and so on, and what follows waits. Where one packet in
- * five is lost, 0.6 s of silence are ordinary, and an election timeout of 0.3 s would depose each leader within
- * seconds.
+ * Adapts the election timeouts to a lossy network (R61). TCP turns packet loss into gaps in communication: it
+ * retransmits after 200 ms, then 400 ms, 800 ms and so on, and later data waits. With 20 % packet loss, gaps of 0.6 s
+ * are common, and an election timeout of 0.3 s would depose every leader within seconds.
  *
- * <p>So the timeouts grow with the silences that ended by themselves in the last minute: to four times the third
- * largest, and at most {@link #STRETCH_MAX} times what is configured. Fewer than three are not typical of the network,
- * but pauses of a process.
+ * <p>The timeouts therefore grow to four times the third-largest gap observed in the last minute, up to
+ * {@link #STRETCH_MAX} times the configured value. One or two gaps indicate process pauses rather than a lossy network.
  */
 final class Patience {
 
-    /** With default timing: 1.5 to 3 s instead of 0.3 to 0.6. */
+    /** Maximum factor for the timeouts. With default timing, they grow from 0.3-0.6 s to 1.5-3 s. */
     static final int STRETCH_MAX = 5;
 
     private static final int MARGIN = 4;
@@ -22,7 +20,7 @@ final class Patience {
     private final long timeoutNanos;
     private final long timeoutMaxNanos;
 
-    /** The three largest silences of this span and of the one before, in descending order. */
+    /** The three largest gaps of the current and of the previous 30 s window, in descending order. */
     private long[] newer = new long[3];
 
     private long[] older = new long[3];
@@ -36,9 +34,9 @@ final class Patience {
         this.spanEndNanos = nowNanos + SPAN_NANOS;
     }
 
-    /** A replica that sends with every heartbeat was heard again after this silence. */
+    /** Records the gap between two messages from a replica that normally sends one per heartbeat interval. */
     void silenceEnded(long silenceNanos, long nowNanos) {
-        // A silence beyond the longest timeout was not caused by lost packets.
+        // A gap longer than the maximum timeout was not caused by packet loss.
         if (silenceNanos <= ordinaryNanos || silenceNanos > timeoutMaxNanos) {
             return;
         }
@@ -53,7 +51,7 @@ final class Patience {
         stretch = stretchNow();
     }
 
-    /** What a timeout of the configuration means now. */
+    /** Returns the configured timeout multiplied by the current factor. */
     long stretched(long configuredNanos, long nowNanos) {
         turn(nowNanos);
         return stretch == 1 ? configuredNanos : (long) (configuredNanos * stretch);

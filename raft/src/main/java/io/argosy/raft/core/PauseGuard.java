@@ -1,14 +1,14 @@
 package io.argosy.raft.core;
 
 /**
- * Time as the core sees it: monotonic, and without the spans in which this process did not run. A replica that was
- * stopped for a second learned nothing in that second, so it must not conclude that its leader fell silent (R48).
+ * The core's monotonic clock, which excludes the periods in which this process was paused. A paused replica cannot
+ * receive heartbeats, so it must not conclude that its leader is unresponsive (R48).
  */
 final class PauseGuard {
 
-    /** A longer gap between two inputs is an own pause, not silence of the others. */
+    /** A gap between two inputs that exceeds this threshold counts as a pause of this process. */
     private final long pauseNanos;
-    /** What a pause counts for. */
+    /** The time by which a pause advances the clock. */
     private final long tickNanos;
 
     private long lastSeenNanos;
@@ -20,7 +20,7 @@ final class PauseGuard {
         this.lastSeenNanos = nowNanos;
     }
 
-    /** The core's time at this moment; never goes back. */
+    /** Returns the current time without pauses. The result never decreases. */
     long advance(long nowNanos) {
         long passedNanos = nowNanos - lastSeenNanos;
         if (passedNanos > 0) {

@@ -2,68 +2,72 @@ package io.argosy.raft.core;
 
 import io.argosy.raft.ReplicaId;
 
-/** What the leader knows of one peer. The stream outlives leaderships; all else is reset with each. */
+/** The leader's replication progress for one peer. Everything except the stream state is reset on each election. */
 final class PeerProgress {
 
     enum State {
-        /** The match is not known: one request at a time until one is accepted. */
+        /** The match index is unknown. The leader sends one request at a time until one is accepted. */
         PROBE,
-        /** Requests follow each other without waiting, as far as the window allows. */
+        /** The leader pipelines requests, up to the in-flight limit. */
         REPLICATE,
-        /** The peer needs entries that were trimmed; it is offered a snapshot, nothing else is sent to it. */
+        /** The peer needs trimmed entries. The leader offers it a snapshot and sends it no entries. */
         SNAPSHOT
     }
 
     final ReplicaId id;
     final Inflight inflight = new Inflight();
 
-    // What the membership says of it.
+    // The peer's attributes from the membership.
     boolean voter;
     int priority;
-    /** Removed, but told so for a while, so that it doesn't wait for a leader it no longer has. */
+    /**
+     * Whether the peer was removed. The leader keeps replicating to it for a while, so that it learns of its removal.
+     */
     boolean leaving;
 
     long leavesNanos = Long.MAX_VALUE;
 
-    // The append stream. Answers with another session belong to an earlier stream (R27).
+    // State of the append stream. Responses with a different session belong to an earlier stream (R27).
     long session;
     boolean streamOpen;
 
     State state = State.PROBE;
-    /** Durable at the peer and equal to ours; {@code matchIndex < nextIndex}. */
+    /** The highest index that matches the leader's log and is durable on the peer; {@code matchIndex < nextIndex}. */
     long matchIndex;
 
     long nextIndex = 1;
     /**
-     * The peer accepted something on this session. Until then, a refusal of the match itself means that the peer has
-     * lost those entries (R36).
+     * Whether the peer has accepted an append in this session. Until then, a rejection at the match index means that
+     * the peer has lost those entries (R36).
      */
     boolean matchConfirmed;
-    /** PROBE: the request is under way. */
+    /** Whether a probe is in flight, in state PROBE. */
     boolean probeSent;
-    /** The next request carries no entries: it only asks whether what was sent arrived. */
+    /** Whether to send an empty append next, which only checks whether the earlier requests arrived. */
     boolean nudge;
-    /** SNAPSHOT: the offer must be sent to the peer. */
+    /** Whether a snapshot offer must be sent, in state SNAPSHOT. */
     boolean offerDue;
 
-    /** First index of the read from disk that is under way, 0 if none. */
+    /** The first index of the disk read in progress for this peer, or 0 if there is none. */
     long readFrom;
-    /** A read from disk failed: nothing is sent before this time or a new stream (R22). */
+    /** Whether a disk read failed. No entries are sent until the retry time or until a new stream opens (R22). */
     boolean readFailed;
 
     long readRetryNanos;
 
-    /** When it last answered this leader, or when this leader began to count for it. */
+    /** The time of the peer's last response, or the time at which this leader started tracking it. */
     long heardNanos;
-    /** It has answered this leader. */
+    /** Whether the peer has responded to this leader. */
     boolean answered;
-    /** When an append was last answered, or the first one of the window was sent. */
+    /** The time of the last append response, or the time at which the first in-flight append was sent. */
     long progressNanos;
 
     long confirmedRound;
     boolean diskSlow;
     long appliedIndex;
-    /** From here on it holds everything (D2); until it says so in this leadership it counts as holding nothing. */
+    /**
+     * The index from which the peer's log is complete (D2). Until the peer reports it, the peer counts as backfilling.
+     */
     long completeFrom = Long.MAX_VALUE;
 
     boolean hasSaidWhatItHolds() {
@@ -79,7 +83,7 @@ final class PeerProgress {
         this.id = id;
     }
 
-    /** A new leadership begins. */
+    /** Resets the progress for a new leadership term. */
     void begin(long next, long nowNanos) {
         matchIndex = 0;
         nextIndex = next;
@@ -95,7 +99,7 @@ final class PeerProgress {
         probe(next, nowNanos);
     }
 
-    /** Forgets what is under way and asks again from the index on. */
+    /** Discards the in-flight requests and starts probing at the index. */
     void probe(long next, long nowNanos) {
         state = State.PROBE;
         nextIndex = Math.max(next, matchIndex + 1);

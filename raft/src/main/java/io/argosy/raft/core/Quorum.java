@@ -2,7 +2,7 @@ package io.argosy.raft.core;
 
 import java.util.Arrays;
 
-/** Majority arithmetic over the voters of a group. */
+/** Computes the highest value, such as a match index, that a majority of voters has reached. */
 final class Quorum {
 
     private final long[] scratch;
@@ -15,12 +15,12 @@ final class Quorum {
         return scratch.length / 2 + 1;
     }
 
-    /** To be filled with one value per voter, in any order. */
+    /** Returns the array that the caller fills with one value per voter, in any order. */
     long[] slots() {
         return scratch;
     }
 
-    /** Highest value that a majority of the slots has reached. */
+    /** Returns the highest value that a majority of the slots has reached. */
     long reached() {
         Arrays.sort(scratch);
         return scratch[scratch.length - majority()];

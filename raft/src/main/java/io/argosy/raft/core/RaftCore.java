@@ -37,14 +37,14 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * Raft as a pure state machine: inputs change memory only, {@link #takeEffects} says what to do about it. A driver
- * feeds all inputs that wait, then takes the effects once, so that one turn makes one append to disk and at most one
- * append message per peer and batch.
+ * The Raft algorithm as a deterministic state machine without I/O. Inputs change only memory, and {@link #takeEffects}
+ * returns the resulting work. The driver feeds all pending inputs and then takes the effects once, so that one event
+ * loop iteration produces one disk append and at most one append request per peer and batch.
  *
- * <p>Same state, same inputs, same effects. Not thread-safe: one thread owns it.
+ * <p>The same state and inputs always produce the same effects. Not thread-safe.
  *
- * <p>A store without a membership, or one whose id the membership gives to another store, is inert: it takes inputs and
- * does nothing, above all it never votes, campaigns or acknowledges (D1, R36).
+ * <p>The core is inactive if the store has no membership, or if its replica ID belongs to another store. It then
+ * ignores inputs, and in particular never votes, campaigns or acknowledges (D1, R36).
  */
 public final class RaftCore {
 
@@ -67,61 +67,61 @@ public final class RaftCore {
     private final ChangeRules changeRules;
     private final Successors successors;
 
-    // This replica's place in the group, from the membership in force.
+    // This replica's status in the group, derived from the membership in effect.
     private final ConfigHistory configs;
     private Ballot ballot = new Ballot(Set.of());
-    /** This replica's id belongs to this store in the group; else the core is inert. */
+    /** Whether this store may participate under its replica ID. If false, the core is inactive. */
     private boolean takesPart;
 
     private boolean voter;
     private int priority = Member.PRIORITY_DEFAULT;
     private long nowNanos;
 
-    // Persistent on all replicas (Raft paper, figure 2).
+    // Persistent state (Raft paper, figure 2).
     private long term;
     private Optional<ReplicaId> votedFor;
     private HardState handedHardState;
 
-    // Volatile. lastApplied <= commitIndex <= lastIndex
+    // Volatile state. lastApplied <= commitIndex <= lastIndex
     private Role role = Role.FOLLOWER;
     private Optional<ReplicaId> leader = Optional.empty();
     private long commitIndex;
     private long lastApplied;
-    /** The log up to here equals that of the leader of the term, as its appends to this process have shown. */
+    /** The index up to which appends received since startup have shown that this log matches the current leader's. */
     private long verifiedIndex;
 
     private boolean electable;
 
-    // Elections.
+    // Election state.
     private long electionDeadlineNanos;
     private long leaderHeardNanos;
-    /** Term of the leader that was heard then. */
+    /** The term of the leader whose message arrived at {@code leaderHeardNanos}. */
     private long leaderHeardTerm;
     /**
-     * The last leader has died and no other was heard yet. For a while candidates say so in their requests, and retry
-     * soon.
+     * Whether the last leader is known to be gone and has no known successor. For a while, candidates then flag this in
+     * their vote requests and retry quickly.
      */
     private boolean leaderLost;
 
     private long fastRetryEndNanos;
-    /** The request that this candidate sends, and when it is repeated to voters that have not answered. */
+    /** This candidate's vote request, and the time at which it is resent to the voters that have not responded. */
     private Optional<VoteRequest> asked = Optional.empty();
 
     private long askAgainDueNanos;
 
-    // The leader's own.
+    // Leader state.
     private long termFirstIndex;
     private long heartbeatDueNanos;
     private boolean heartbeatDue;
     private Optional<TransferProgress> transfer = Optional.empty();
-    /** When to check again whether another replica should lead instead. */
+    /** The time of the next check for a better leader. */
     private long betterLeaderDueNanos;
-    /** The membership without this leader is committed: it leads for this turn only (R52). */
+    /** Whether this leader's own removal is committed, so that it steps down at the end of this iteration (R52). */
     private boolean departing;
 
     private Optional<ReplicaId> fetchSnapshot = Optional.empty();
 
-    // What the driver was told.
+    // The values last passed to the driver, and the pending output.
     private long handedApplyIndex;
     private RoleChange announced;
     private boolean configChanged;
@@ -162,7 +162,7 @@ public final class RaftCore {
         resetElectionTimer();
     }
 
-    /** Another membership is in force, or the first one. */
+    /** Applies a new or initial membership. */
     private void reconfigure() {
         if (configs.current().isEmpty()) {
             return;
@@ -183,7 +183,9 @@ public final class RaftCore {
 
     // ---------------------------------------------------------------------------------------------------- inputs
 
-    /** Time passes. A tick that comes late by more than half the shortest election timeout counts as one tick (R48). */
+    /**
+     * Advances the timers. A tick that is late by more than half the minimum election timeout counts as one tick (R48).
+     */
     public void tick(long nowNanos) {
         readClock(nowNanos);
         if (!takesPart) {
@@ -198,7 +200,7 @@ public final class RaftCore {
         }
     }
 
-    /** How long after the last input {@link #tick} would do nothing that cannot wait; 0 if each tick counts. */
+    /** Returns how long after the last input the driver may skip calling {@link #tick}; 0 if it needs every tick. */
     public long restNanos() {
         if (!takesPart) {
             return Long.MAX_VALUE;
@@ -215,8 +217,8 @@ public final class RaftCore {
         if (!takesPart) {
             return;
         }
-        // The leader or candidate may have joined by an entry that this log does not have yet, so its messages count
-        // although the membership here does not name it (thesis 4.1). R12 keeps removed replicas harmless.
+        // The sender may have joined in an entry that this log does not have yet, so messages from non-members are
+        // processed too (Raft dissertation, 4.1). R12 keeps removed replicas harmless.
         int peer = replicator.find(from);
         if (message instanceof AppendRequest m) {
             onAppend(from, m);
@@ -248,7 +250,7 @@ public final class RaftCore {
         }
     }
 
-    /** How the core answers a proposal. */
+    /** The core's immediate response to a proposal. */
     public sealed interface Proposed {
         record Accepted(long index, long term) implements Proposed {}
 
@@ -260,7 +262,7 @@ public final class RaftCore {
     /**
      * Appends an entry to the leader's log.
      *
-     * @param type {@link EntryType#COMMAND}; the other types are the core's own
+     * @param type must be {@link EntryType#COMMAND}; only the core creates entries of other types
      */
     public Proposed propose(EntryType type, ByteBuffer payload, int payloadCrc) {
         if (type != EntryType.COMMAND) {
@@ -270,7 +272,7 @@ public final class RaftCore {
             return new Proposed.NotLeader(leader);
         }
         if (transfer.isPresent() || !voter) {
-            // The next leader must have the whole log, so nothing is appended any more; it takes proposals soon.
+            // The transfer target needs the whole log, so appends stop. The next leader accepts proposals soon.
             return new Proposed.NotLeader(Optional.empty());
         }
         long uncommittedBytes = log.bytesBehind(commitIndex);
@@ -285,10 +287,10 @@ public final class RaftCore {
     }
 
     /**
-     * Asks for a confirmed read index; the answer comes as {@link Effects.ReadReady} or in
-     * {@link Effects#readsFailed()}, at once if this replica does not lead.
+     * Requests a read index. The result is returned as an {@link Effects.ReadReady} or in
+     * {@link Effects#readsFailed()}. The read fails immediately if this replica is not the leader.
      *
-     * @param context unique per call
+     * @param context an identifier that is unique for each call
      */
     public void requestRead(long context) {
         if (role != Role.LEADER || !reads.add(context)) {
@@ -296,7 +298,7 @@ public final class RaftCore {
         }
     }
 
-    /** The append lane made durable all of this request and those before it. */
+    /** Reports that the write request with this sequence number and all earlier requests are durable. */
     public void persisted(long sequence) {
         durability.persisted(sequence, term);
         if (role == Role.CANDIDATE && termIsDurable()) {
@@ -318,15 +320,15 @@ public final class RaftCore {
     }
 
     /**
-     * A window of the log was applied, whole ({@link WindowHash}).
+     * Reports the hash of a fully applied window of the log ({@link WindowHash}).
      *
-     * @throws InvariantViolation if a leader applied something else there
+     * @throws InvariantViolation if a leader reported a different hash for that window
      */
     public void windowApplied(long endIndex, long hash) {
         divergence.applied(endIndex, hash);
     }
 
-    /** A new append stream to the peer is open; everything sent on older sessions may be lost. */
+    /** Reports that a new append stream to the peer is open. Requests sent in older sessions may be lost. */
     public void peerReset(ReplicaId peer, long session) {
         openSessions.put(peer, session);
         int position = replicator.find(peer);
@@ -335,7 +337,7 @@ public final class RaftCore {
         }
     }
 
-    /** The append stream to the peer broke; nothing is sent to it but heartbeats until {@link #peerReset}. */
+    /** Reports that the append stream to the peer broke. The peer gets only heartbeats until {@link #peerReset}. */
     public void peerUnreachable(ReplicaId peer) {
         openSessions.remove(peer);
         int position = replicator.find(peer);
@@ -345,7 +347,8 @@ public final class RaftCore {
     }
 
     /**
-     * The peer's process has died: its connections were reset and a new one is refused. The forget-leader fast path.
+     * Reports that the peer's process has died: its connections were reset and a new connection is refused. If the peer
+     * was the leader, this starts a fast election.
      */
     public void peerLost(ReplicaId peer, long nowNanos) {
         readClock(nowNanos);
@@ -354,7 +357,10 @@ public final class RaftCore {
         }
     }
 
-    /** Answers {@link Effects.LogRead}; an empty list means the read failed and the stream to the peer ends (R22). */
+    /**
+     * Supplies the result of an {@link Effects.LogRead}. An empty list means that the read failed, which suspends
+     * replication to the peer (R22).
+     */
     public void logRead(ReplicaId peer, long session, List<Entry> entries) {
         int position = replicator.find(peer);
         if (position >= 0 && role == Role.LEADER) {
@@ -363,30 +369,32 @@ public final class RaftCore {
     }
 
     /**
-     * @param oldestPendingNanos age of the oldest unfinished write or fsync, 0 if none (docs/internals/raft-rules.md, 8: beyond
-     *     one election timeout a leader resigns, and does not campaign until healthy)
+     * Reports the disk latency. A leader with a slow disk steps down, and does not campaign until the disk has
+     * recovered (docs/internals/raft-rules.md, section 8).
+     *
+     * @param oldestPendingNanos the age of the oldest unfinished write or fsync, or 0 if there is none
      */
     public void diskHealth(long oldestPendingNanos, long nowNanos) {
         readClock(nowNanos);
         disk.pending(oldestPendingNanos, this.nowNanos);
         boolean slow = oldestPendingNanos > config.electionMinNanos();
         boolean stalled = oldestPendingNanos > 2 * config.electionMinNanos();
-        // With all disks slow alike (one machine, one disk) a change of leader would only add an outage.
+        // If all disks are equally slow, for example a shared disk, a leader change would only add an outage.
         if (stalled || (slow && replicator.hasHealthySuccessor(this.nowNanos, config.electionMinNanos()))) {
             resign();
         }
     }
 
     /**
-     * New entries have no room on the disk, or have some again (R35). Another replica leads if it can: a leader that
-     * refuses all proposals would go on refusing them. A replica with a wrong clock says the same, for its peers may be
-     * older (R62), and so does one that an operator has drained.
+     * Reports whether the disk is full (R35). Leadership then moves to another replica if possible, because this one
+     * rejects all proposals. A drained replica also reports a full disk, and so does a replica with a wrong clock,
+     * because older peers know no other reason (R62).
      */
     public void diskFull(boolean full) {
         disk.full(full, nowNanos);
     }
 
-    /** Entries of this store are damaged, or no longer: a damaged store does not campaign, and resigns if it leads. */
+    /** Sets whether this replica may be the leader. A replica with corrupt entries steps down and does not campaign. */
     public void electable(boolean electable) {
         this.electable = electable;
         if (!electable) {
@@ -395,61 +403,62 @@ public final class RaftCore {
     }
 
     /**
-     * These entries are lost on this disk, or no longer: as {@link #electable}, and of what is not known to be
-     * committed none of them counts as held. If all of them may never have been committed, it campaigns with the log
-     * before them.
+     * Reports the entries that are currently lost on this disk. This has the effect of {@link #electable}, and lost
+     * entries that are not known to be committed are no longer acknowledged. If all lost entries may be uncommitted,
+     * the replica campaigns with the log before them.
      *
-     * @param ranges ascending
+     * @param ranges the lost ranges, in ascending order
      */
     public void damaged(List<LostRange> ranges) {
         if (shortfall.installing()) {
-            return; // The log is being replaced; damage that remains is reported again.
+            return; // The log is being replaced. Remaining corruption is reported again.
         }
         if (shortfall.damaged(ranges, durability.durableIndex())) {
             electable(shortfall.isWhole());
             if (role == Role.PRE_CANDIDATE || role == Role.CANDIDATE) {
-                stepDown(); // It campaigned as a log that it does not have.
+                stepDown(); // It campaigned with a log that it no longer has.
             }
         }
     }
 
     /**
-     * What this replica has of the bodies that the state refers to (D2). One that lacks some is hollow: it campaigns
-     * only if no complete one can.
+     * Reports how much of the log that the state refers to is stored locally (D2). A replica that is still backfilling
+     * campaigns only if no replica with a complete log can.
      *
-     * @param completeFrom from here to its end the log is on this disk, undamaged
-     * @param neededFrom bodies below it are not needed any more; judges the other replicas too while this one leads
+     * @param completeFrom the index from which the local log has no trimmed or corrupt entries
+     * @param neededFrom the lowest index that the state refers to; a leader also applies it to its peers
      */
     public void holds(long completeFrom, long neededFrom) {
         shortfall.holds(completeFrom, neededFrom);
     }
 
     /**
-     * The state is lost, or an entry that it lacks is damaged here and trimmed elsewhere: it waits for a snapshot from
-     * the leader. Until then this replica votes and acknowledges as the log it has, and does not lead.
+     * Requests a snapshot from the leader, because the state is lost or needs an entry that is corrupt locally and
+     * trimmed elsewhere. Until it arrives, this replica votes and acknowledges based on its log, but cannot be the
+     * leader.
      *
-     * @param upToIndex the snapshot must hold at least this index
+     * @param upToIndex the minimum index of the snapshot
      */
     public void needSnapshot(long upToIndex) {
         shortfall.needSnapshot(upToIndex);
         resign();
     }
 
-    /** What is to be done with a snapshot. */
+    /** The action to take for a received snapshot. */
     public enum Install {
-        /** Nothing: it is of no use, or this replica leads or campaigns (R26). */
+        /** Discard the snapshot: it is not useful, or this replica is a leader or candidate (R26). */
         NO,
-        /** Ask again once the end of the log that this replica gives up is remembered durably. */
+        /** Retry once the end of the log that the snapshot discards is durably recorded in the hard state. */
         NOT_YET,
-        /** It replaces the state, and the log begins after it. */
+        /** Replace the state, and restart the log after the snapshot. */
         STATE_AND_LOG,
-        /** The log holds its entry and is kept: this replica has acknowledged what follows. */
+        /** Replace only the state. The log has the snapshot's last entry, and later entries were acknowledged. */
         STATE_ONLY
     }
 
     /**
-     * A snapshot is here, whole and checked. Unless the answer is no, this replica takes no entries until
-     * {@link #installed}; it goes on voting as the log it has.
+     * Decides how to install a complete and verified snapshot. Once the installation has started, this replica accepts
+     * no entries until {@link #installed}, but continues to vote based on its log.
      */
     public Install beginInstall(long index, long snapshotTerm) {
         boolean hasEntry = index <= commitIndex
@@ -462,10 +471,10 @@ public final class RaftCore {
             return Install.NO;
         }
         if (!termIsDurable()) {
-            return Install.NO; // A crash would leave a log of a term that the hard state does not know (R5).
+            return Install.NO; // A crash would leave a log with a term above that of the hard state (R5).
         }
         if (hasEntry && index > durability.durableIndex()) {
-            return Install.NO; // The state must not be ahead of the log that a crash would leave (R41).
+            return Install.NO; // The state must not be ahead of the durable log (R41).
         }
         if (!hasEntry && held.mayHaveAcknowledgedBehind(index, snapshotTerm)) {
             held.rememberEnd();
@@ -477,7 +486,7 @@ public final class RaftCore {
         return hasEntry ? Install.STATE_ONLY : Install.STATE_AND_LOG;
     }
 
-    /** The state on disk is that of the snapshot, durably; the log is as it was. */
+    /** Reports that the snapshot has durably replaced the state, and the log is unchanged. */
     public void installedState(long index) {
         if (!shortfall.installing() || index > log.lastIndex()) {
             throw new InvariantViolation(
@@ -490,7 +499,7 @@ public final class RaftCore {
         configs.forgetBelow(index);
     }
 
-    /** State and log on disk begin after the snapshot, durably. */
+    /** Reports that the snapshot has durably replaced the state, and the log now starts after it. */
     public void installed(long index, long snapshotTerm, Optional<ConfigAt> config) {
         if (!shortfall.installing() || index <= commitIndex) {
             throw new InvariantViolation("installed a snapshot of index " + index + " at commit index " + commitIndex);
@@ -508,24 +517,24 @@ public final class RaftCore {
         reconfigure();
     }
 
-    /** A snapshot is being installed. */
+    /** Returns whether a snapshot is being installed. */
     public boolean installing() {
         return shortfall.installing();
     }
 
-    /** The log on disk begins at a lower index than before: older entries were fetched. */
+    /** Reports that older entries were backfilled, so the log now starts at a lower index. */
     public void prepended(long firstIndex, List<TermStart> older) {
         log.prepend(firstIndex, older);
     }
 
     /**
-     * Lost entries may be back: the terms of those that are committed may have been guesses, and memberships may be
-     * among them that were not known from elsewhere. Must be called before {@link #damaged}, which may make this
-     * replica electable.
+     * Reports that lost entries may have been repaired. This corrects the terms that were assumed for committed
+     * entries, and adds any memberships among them. Must be called before {@link #damaged}, which may make this replica
+     * electable.
      */
     public void repaired(List<TermStart> terms, List<ConfigAt> memberships) {
         if (shortfall.installing()) {
-            return; // The log on disk may be another one already.
+            return; // The log on disk may already have been replaced.
         }
         long upTo = Math.min(commitIndex, durability.durableIndex());
         log.learn(terms, upTo);
@@ -533,18 +542,18 @@ public final class RaftCore {
         configs.forgetBelow(lastApplied);
         if (changed) {
             if (role == Role.PRE_CANDIDATE || role == Role.CANDIDATE) {
-                stepDown(); // It counts the votes of another membership.
+                stepDown(); // The votes were counted for a different membership.
             }
             reconfigure();
         }
     }
 
-    /** This replica knows of no damaged entries in its log. */
+    /** Returns whether the log has no known corrupt entries. */
     public boolean isWhole() {
         return shortfall.isWhole();
     }
 
-    /** The log dropped everything below the index. */
+    /** Reports that all entries below the index were trimmed. */
     public void trimmed(long firstIndex) {
         if (firstIndex > lastApplied + 1) {
             throw new InvariantViolation("trim to " + firstIndex + " but only " + lastApplied + " is applied");
@@ -553,8 +562,8 @@ public final class RaftCore {
     }
 
     /**
-     * The store was adopted into a group: entry 1, the membership of the group's birth, is durable in its log. Only a
-     * founder is named there; others wait for the entry that adds them.
+     * Reports that the store has joined a group, and that entry 1, the initial membership, is durable. A replica that
+     * is not an initial member waits for the entry that adds it.
      */
     public void adopted(Membership membership, long nowNanos) {
         readClock(nowNanos);
@@ -568,7 +577,7 @@ public final class RaftCore {
         resetElectionTimer();
     }
 
-    /** Gives up leadership before a planned stop, if it has it. */
+    /** Steps down if this replica is the leader, and notifies the peers. Used, for example, before a planned stop. */
     public void resign() {
         if (role != Role.LEADER) {
             return;
@@ -581,8 +590,8 @@ public final class RaftCore {
     }
 
     /**
-     * Begins one change of the membership, which is in force at once and done when its entry is committed. Refused
-     * while it could lose safety (R49, R50), a majority, or the last copy of something.
+     * Starts a membership change, which takes effect immediately and is complete when its entry is committed. Rejects a
+     * change that would risk safety (R49, R50), the quorum, or the last copy of an entry.
      */
     public Decision changeMembership(MembershipChange change, long nowNanos) {
         Decision judged = judge(change, nowNanos);
@@ -598,8 +607,8 @@ public final class RaftCore {
     }
 
     /**
-     * What {@link #changeMembership} would answer now, with {@link Decision.Allowed} for what it would begin. Nothing
-     * changes. The removal of this leader is judged as by the one that leads after it: this one counts for nothing.
+     * Validates a change like {@link #changeMembership}, but changes nothing and returns {@link Decision.Allowed} on
+     * success. When validating its own removal, the leader does not count itself toward the quorum.
      */
     public Decision judge(MembershipChange change, long nowNanos) {
         readClock(nowNanos);
@@ -627,10 +636,10 @@ public final class RaftCore {
     }
 
     /**
-     * Begins to hand leadership over (thesis 3.10; R13): proposals are refused until the target leads, or until an
-     * election timeout is over and this replica goes on.
+     * Starts a leadership transfer (Raft dissertation, 3.10; R13). Proposals are rejected until the target is the
+     * leader, or until the transfer times out after one election timeout.
      *
-     * @param to empty for the fittest voter
+     * @param to the target, or empty to select the best voter
      */
     public Decision transferLeadership(Optional<ReplicaId> to, long nowNanos) {
         readClock(nowNanos);
@@ -688,7 +697,7 @@ public final class RaftCore {
                 || (role == Role.LEADER && (heartbeatDue || replicator.pumpDue() || canBeginReads()));
     }
 
-    /** Everything that has come due since the last call. */
+    /** Returns the work that has accumulated since the last call. */
     public Effects takeEffects() {
         if (role == Role.LEADER) {
             if (canBeginReads()) {
@@ -730,8 +739,8 @@ public final class RaftCore {
     }
 
     /**
-     * What must hold at the end of each turn, whatever came in, in production too: a few comparisons, and no message
-     * leaves if one fails.
+     * Checks the index and term invariants at the end of each iteration, also in production. The check is cheap, and no
+     * message is sent if it fails.
      */
     private void requireOrder() {
         boolean ordered = lastApplied <= handedApplyIndex
@@ -746,7 +755,7 @@ public final class RaftCore {
         }
     }
 
-    /** For people, when something is wrong. */
+    /** Returns a description of the core's state for diagnostics. */
     public String describe() {
         return "role=" + role + " term=" + term + " votedFor=" + votedFor + " leader=" + leader + " handedHardState="
                 + handedHardState + " durableHardState=" + durability.durableHardState() + " log=" + log.firstIndex()
@@ -790,10 +799,7 @@ public final class RaftCore {
                 || !held.reached().equals(handedHardState.reached());
     }
 
-    /**
-     * Only what is durable here is applied: the state machine must never be ahead of the log that a crash would leave
-     * (R41).
-     */
+    /** Returns the index up to which entries may be applied. The state must never be ahead of the durable log (R41). */
     private long applyIndex() {
         if (shortfall.needsSnapshot()) {
             return handedApplyIndex;
@@ -847,7 +853,9 @@ public final class RaftCore {
         return leader;
     }
 
-    /** Known to be committed; {@link Effects#commitIndex()} is this or less, as far as this disk has it. */
+    /**
+     * Returns the commit index. {@link Effects#commitIndex()} may be lower, because it is capped at the durable index.
+     */
     public long commitIndex() {
         return commitIndex;
     }
@@ -856,32 +864,32 @@ public final class RaftCore {
         return log.lastIndex();
     }
 
-    /** Highest index that is durable on this replica's disk. */
+    /** Returns the highest index that is durable on this replica's disk. */
     public long durableIndex() {
         return durability.durableIndex();
     }
 
-    /** An entry that the core still holds in memory. */
+    /** Returns the entry if it is still in memory. */
     public Optional<Entry> cached(long index) {
         return index < log.tailFirst() || index > log.lastIndex() ? Optional.empty() : Optional.of(log.get(index));
     }
 
-    /** What the leader knows of the others; stale on a replica that doesn't lead. */
+    /** Returns the replication status of the peers. The values are stale unless this replica is the leader. */
     public List<RaftStatus.PeerStatus> peers() {
         return replicator.status(catchUp, nowNanos);
     }
 
-    /** In force, committed or not; empty while the store belongs to no group. */
+    /** Returns the membership in effect, whether committed or not; empty while the store belongs to no group. */
     public Optional<ConfigAt> membership() {
         return configs.current();
     }
 
-    /** In force at an index from the last applied one on (R25). */
+    /** Returns the membership in effect at an index that is at least the last applied index (R25). */
     public Optional<ConfigAt> membershipAt(long index) {
         return configs.at(index);
     }
 
-    /** The replica to which leadership is being handed over. */
+    /** Returns the target of the leadership transfer in progress. */
     public Optional<ReplicaId> handingOverTo() {
         return transfer.map(TransferProgress::target);
     }
@@ -894,7 +902,7 @@ public final class RaftCore {
             resetElectionTimer();
             return;
         }
-        // A pre-vote changes nothing here: a replica that can't win doesn't raise its term (thesis 9.6).
+        // A pre-vote changes no state, so a replica that cannot win does not raise its term (Raft dissertation, 9.6).
         role = Role.PRE_CANDIDATE;
         openBallot();
         vote();
@@ -908,7 +916,7 @@ public final class RaftCore {
         ask(new VoteRequest(term + 1, end.index(), end.term(), true, false, retriesFast(), hollow));
     }
 
-    /** A vote of the own term leaves once that is durable, with the own vote (R1). */
+    /** Sends the request to all voters. A real vote request waits until the term and the own vote are durable (R1). */
     private void ask(VoteRequest request) {
         asked = Optional.of(request);
         askAgainDueNanos = nowNanos + config.heartbeatNanos();
@@ -922,8 +930,8 @@ public final class RaftCore {
     }
 
     /**
-     * Requests and answers get lost. Where all the voters that are left are needed, a candidate that asks only once per
-     * campaign hardly ever gets all answers in one (Raft paper, 5.5).
+     * Resends the vote request to the voters that have not responded. On a lossy network, a candidate that needs every
+     * remaining voter would rarely win with one request per campaign (Raft paper, 5.5).
      */
     private void askAgain() {
         if (asked.isEmpty()
@@ -962,12 +970,15 @@ public final class RaftCore {
         return takesPart && fit && (voter || isVoterUntilCommitted());
     }
 
-    /** The entry before the log was committed, so the leader has the same one, whatever its term (R21). */
+    /**
+     * Returns whether the local entry conflicts with the leader's. The entry just before the first index is committed,
+     * so it always matches, even if its term is lost (R21).
+     */
     private boolean conflicts(long prev, long prevTerm) {
         return prev > commitIndex && log.termAt(prev) != prevTerm && !log.isUnknownFront(prev);
     }
 
-    /** If this replica gives up the end of its log, a membership in that part does not count. */
+    /** Starts a new vote count, ignoring memberships in the part of the log that this replica would discard. */
     private void openBallot() {
         Optional<ConfigAt> inForce =
                 configs.at(held.offeredEnd(commitIndex).index()).or(configs::current);
@@ -988,8 +999,8 @@ public final class RaftCore {
     }
 
     /**
-     * Every voter has answered that it has no entry which this log lacks. Those whose logs were longer are asked again,
-     * now to give up the lost entries.
+     * Asks the voters that responded with LOST_MORE to abandon their lost entries. Called once every voter has
+     * responded that it has no entry that this log lacks.
      */
     private void askToGiveUp() {
         LogEnd end = held.offeredEnd(commitIndex);
@@ -1002,7 +1013,7 @@ public final class RaftCore {
         ballot.grant(config.self());
     }
 
-    /** Called before this replica leads: lost entries that may be given up are removed from its log. */
+    /** Truncates the log at its first lost uncommitted entry. Called just before this replica becomes the leader. */
     private void giveUpLostEntries() {
         long lost = shortfall.firstLostBehind(commitIndex);
         if (lost == 0) {
@@ -1026,10 +1037,11 @@ public final class RaftCore {
     }
 
     /**
-     * Learners and removed replicas never campaign (R53). But until a removal is committed, the replica that it removes
-     * may be needed: of {1, 2}, if only 1 has the entry that removes 1, it can't vote for 2, whose log is shorter. It
-     * wins without its own vote, commits its removal and leaves (thesis 4.2.2). A start may not know how far anything
-     * was committed: but the leader that appended the change had committed the membership before it (R50).
+     * Returns whether this replica was a voter before an uncommitted membership change. Learners and removed replicas
+     * never campaign (R53), but a replica may be needed until its removal is committed. For example, in the group {1,
+     * 2}, if only 1 has the entry that removes 1, it cannot vote for 2, whose log is shorter. Replica 1 then wins
+     * without its own vote, commits its removal and leaves (Raft dissertation, 4.2.2). This also works after a restart
+     * that lost the commit index, because the previous membership was committed before the change was appended (R50).
      */
     private boolean isVoterUntilCommitted() {
         Optional<ConfigAt> before = configs.at(configs.currentIndex() - 1);
@@ -1048,7 +1060,7 @@ public final class RaftCore {
         } else if (wasRemoved(from)) {
             refuse(from, m, Refusal.UNKNOWN_MEMBER);
         } else if (!m.transfer() && leaderIsAlive(m)) {
-            // The term is not adopted: a replica that was cut off can't depose a leader that others hear (R12).
+            // The term is not adopted, so a partitioned replica cannot depose a leader that others can reach (R12).
             refuse(from, m, Refusal.LEADER_ALIVE);
         } else if (m.preVote()) {
             if (candidateLogIsBehind(m)) {
@@ -1068,7 +1080,7 @@ public final class RaftCore {
         }
     }
 
-    /** This replica lacks neither entries that the hollow candidate has, nor bodies. */
+    /** Returns whether this replica is as up to date as the backfilling candidate, and also has a complete log. */
     private boolean leadsBetterThan(VoteRequest m) {
         return mayCampaign()
                 && held.hasLostNothing(commitIndex)
@@ -1081,7 +1093,7 @@ public final class RaftCore {
         if (m.term() > term) {
             follow(m.term(), Optional.empty()); // Adopted even if the vote is refused below (R8).
         }
-        boolean free = votedFor.isEmpty() || votedFor.get().equals(from); // Granted again if the answer was lost (R6).
+        boolean free = votedFor.isEmpty() || votedFor.get().equals(from); // A retry is granted again (R6).
         if (!free) {
             refuse(from, m, Refusal.ALREADY_VOTED);
         } else if (candidateLogIsBehind(m) && !(m.givesUp() && held.hasLostWhatGoesBeyond(m.end(), commitIndex))) {
@@ -1093,7 +1105,10 @@ public final class RaftCore {
         }
     }
 
-    /** For good: a removal that is not committed may still be undone, and until then the vote may be needed. */
+    /**
+     * Returns whether the candidate's removal is committed. An uncommitted removal may be reverted, so the vote may
+     * still be needed.
+     */
     private boolean wasRemoved(ReplicaId candidate) {
         Optional<ConfigAt> current = configs.current();
         return current.isPresent()
@@ -1105,7 +1120,7 @@ public final class RaftCore {
         whenTermIsDurable(to, new VoteResponse(term, false, m.preVote(), refusal));
     }
 
-    /** Raft paper, section 5.4.1. */
+    /** Returns whether the candidate's log is less up to date than this replica's (Raft paper, section 5.4.1). */
     private boolean candidateLogIsBehind(VoteRequest m) {
         return m.end().isBehind(held.end());
     }
@@ -1115,8 +1130,9 @@ public final class RaftCore {
     }
 
     /**
-     * Stickiness: a replica that hears a leader does not help to replace it (thesis 4.2.3). If the candidate saw the
-     * leader's process die, half the silence is enough: our own connection may just not have told us yet.
+     * Implements leader stickiness: a replica that has recently heard from a leader rejects vote requests (Raft
+     * dissertation, 4.2.3). If the candidate saw the leader's process die, half the timeout is enough, because this
+     * replica's connection may not have reported the failure yet.
      */
     private boolean leaderIsAlive(VoteRequest m) {
         if (role == Role.LEADER) {
@@ -1129,8 +1145,8 @@ public final class RaftCore {
     }
 
     private void onVoteResponse(ReplicaId from, VoteResponse m) {
-        // Answers to an earlier round do not count. A granted pre-vote, or any answer to a vote, tells its round by the
-        // term.
+        // Ignore responses to an earlier round. The term identifies the round of a granted pre-vote and of any vote
+        // response.
         boolean late = m.preVote() ? m.granted() && m.term() != term + 1 : m.term() < term;
         if (m.preVote() == (role == Role.PRE_CANDIDATE) && !late) {
             ballot.answered(from);
@@ -1155,7 +1171,7 @@ public final class RaftCore {
         }
     }
 
-    /** A refusal says the voter's own term: it asks for no vote, so that it is at most the candidate's. */
+    /** Counts a LOST_MORE rejection. It carries the voter's own term, which here is at most the candidate's term. */
     private void onLostMore(ReplicaId from, VoteResponse m) {
         if (m.preVote() && role == Role.PRE_CANDIDATE) {
             ballot.lostMore(from);
@@ -1181,7 +1197,7 @@ public final class RaftCore {
         leaderLost = false;
         replicator.begin(nowNanos);
         catchUp.begin(log.lastIndex(), nowNanos);
-        // Entries of older terms commit only under one of this term, so there must be one at once (R14, R15).
+        // Entries of older terms commit only together with an entry of this term, so append a no-op now (R14, R15).
         termFirstIndex = log.lastIndex() + 1;
         log.append(Entry.of(termFirstIndex, term, EntryType.NOOP, ByteBuffer.allocate(0)));
         heartbeatDue = true;
@@ -1192,8 +1208,9 @@ public final class RaftCore {
     // ------------------------------------------------------------------------------------ the forget-leader fast path
 
     /**
-     * The leader is gone for certain: no need to wait for silence. Survivors go one after the other, by priority and
-     * id, so that two that notice at the same moment rarely collide. Safe because stickiness only helps liveness.
+     * Starts an election without waiting for the timeout, because the leader is known to be gone. The remaining voters
+     * campaign one after another, ordered by priority and ID, to avoid split votes. This is safe, because leader
+     * stickiness only helps liveness.
      */
     private void forgetLeader(ReplicaId lost) {
         leader = Optional.empty();
@@ -1217,17 +1234,14 @@ public final class RaftCore {
     }
 
     /**
-     * A voter that has not noticed the loss yet refuses now, and grants in a moment: for a while the candidate asks
-     * again soon.
+     * Returns whether the candidate should retry quickly. A voter that has not noticed the leader's failure yet rejects
+     * the request now, but will grant it shortly.
      */
     private boolean retriesFast() {
         return leaderLost && fastRetryEndNanos - nowNanos > 0;
     }
 
-    /**
-     * Our log is longer than that of a candidate on the fast path: campaign at once instead of waiting until it gives
-     * up.
-     */
+    /** Campaigns immediately during a fast election, because this log is more up to date than the candidate's. */
     private void campaignInsteadOf(VoteRequest m) {
         if (m.leaderLost() && retriesFast() && role == Role.FOLLOWER) {
             campaign();
@@ -1235,8 +1249,9 @@ public final class RaftCore {
     }
 
     /**
-     * Bounded to the fast path: elsewhere a candidate that can't win could hold back one that can (R10). Of two that
-     * ask each other at the same moment the later in order steps back, or both would go on and split the vote.
+     * Delays this replica's campaign after it granted a pre-vote. This applies only during a fast election, because
+     * otherwise a candidate that cannot win could block one that can (R10). If two candidates ask each other
+     * simultaneously, the later one in the order withdraws, to avoid a split vote.
      */
     private void waitForFastCandidate(ReplicaId candidate, VoteRequest m) {
         if (!retriesFast()) {
@@ -1300,16 +1315,16 @@ public final class RaftCore {
         commitVerified(m.commitIndex());
     }
 
-    /** Tells a deposed leader the newer term, so that it steps down (R9). Session 0: this answers no open stream. */
+    /** Sends a deposed leader the newer term, so that it steps down (R9). Session 0 matches no open stream. */
     private void refuseOldLeader(ReplicaId from, AppendRequest m) {
         whenTermIsDurable(
                 from, new AppendResponse(term, 0, true, m.prevIndex(), 0, 0, lastApplied, disk.speaksAgainstLeading()));
     }
 
-    /** The leader's entries do not follow this log: answers with the index at which it should try next. */
+    /** Rejects an append that does not match this log, with a hint of the index at which the leader should retry. */
     private void refuse(ReplicaId from, AppendRequest m, Gap gap) {
         long prev = m.prevIndex();
-        // Committed entries can't conflict, so the search for the conflict ends there.
+        // Committed entries cannot conflict, so the search for the conflict ends at the commit index.
         long hint = log.lastIndexWithTermAtMost(Math.min(prev - 1, log.lastIndex()), m.prevTerm());
         hint = Math.max(gap.before(hint), Math.min(commitIndex, prev - 1));
         long hintTerm = log.isUnknownFront(hint) ? m.term() : log.termAt(hint);
@@ -1324,9 +1339,9 @@ public final class RaftCore {
         }
     }
 
-    /** Tells the leader how far this log equals its own, once that is on disk. */
+    /** Acknowledges the matching part of the log to the leader, once that part is durable. */
     private void acknowledge(ReplicaId from, AppendRequest m, long verified) {
-        // Everything committed is in the leader's log too: after a snapshot it need not find out entry by entry.
+        // The leader has all committed entries. Reporting them saves it from probing entry by entry after a snapshot.
         long same = Math.max(verified, Math.min(commitIndex, durability.durableIndex()));
         long claimed = shortfall.claimable(same, commitIndex);
         AppendResponse response =
@@ -1339,9 +1354,10 @@ public final class RaftCore {
     }
 
     /**
-     * This replica has acknowledged an entry that it does not have: its folder was put back from an older copy (R36).
-     * Until its log reaches as far again it votes as if it had, and in this term only for the leader, for which it may
-     * have voted. The leader forgets what it knew once it is told.
+     * Records that this replica no longer has an entry that it acknowledged, because its directory was restored from an
+     * older backup (R36). Until its log reaches that entry again, it votes as if it had the entry. In this term it
+     * votes only for the leader, for which it may already have voted. The rejection makes the leader reset its match
+     * index.
      */
     private void rememberLoss(ReplicaId from, LogEnd acknowledged) {
         held.rememberLoss(acknowledged);
@@ -1349,9 +1365,9 @@ public final class RaftCore {
     }
 
     /**
-     * The log shrinks only here, at a real conflict (R16), and where entries are lost with their terms. Those may have
-     * been acknowledged: they are remembered with the truncation, and this replica votes as if it had them until its
-     * log has taken their place.
+     * Appends the entries that this log lacks. A follower truncates its log only here: at a term conflict (R16), or at
+     * entries whose terms are lost. Such entries may have been acknowledged, so the old log end is persisted with the
+     * truncation, and this replica votes as if it had them until they are replaced.
      */
     private void appendMissing(ReplicaId from, AppendRequest m, boolean replacesUnknown) {
         long prev = m.prevIndex();
@@ -1373,7 +1389,7 @@ public final class RaftCore {
                     continue;
                 }
                 held.rememberEnd();
-                // The leader's entry 1, which follows at once, is the founding membership as well.
+                // Keep the initial membership. The leader's entry 1, which is appended next, contains it too.
                 truncateFrom(index, Math.max(2, index));
                 log.knowFront(
                         index - 1, i == 0 ? m.prevTerm() : entries.get(i - 1).term());
@@ -1458,11 +1474,11 @@ public final class RaftCore {
     }
 
     /**
-     * Commits what the leader has committed, as far as its appends have verified this log: entries after that may be
-     * another leader's, although the leader knows that this replica once held the right ones (R18).
+     * Advances the commit index to the leader's, but only over entries that its appends have verified. Later entries
+     * may come from another leader, even if this replica once had the correct ones (R18).
      */
     private void commitVerified(long leaderCommitIndex) {
-        // A snapshot that is being taken over was chosen for what was committed when it came.
+        // The snapshot being installed was chosen based on the commit index at its arrival, which must not change.
         if (!shortfall.installing()) {
             commitTo(Math.min(leaderCommitIndex, verifiedIndex));
         }
@@ -1496,8 +1512,8 @@ public final class RaftCore {
         commitIndex = index;
         forgetOldEntries();
         if (configCommitted && role == Role.LEADER) {
-            // A removed replica is still told that its removal is committed. If a leader removed itself, the others are
-            // told too.
+            // Keep replicating for a while, so that a removed replica learns that its removal is committed. If the
+            // leader removed itself, the heartbeat informs the others.
             replicator.leaveAt(nowNanos + config.electionMaxNanos());
             heartbeatDue = true;
             departing = !voter;
@@ -1508,7 +1524,7 @@ public final class RaftCore {
 
     private void tickLeader() {
         if (!replicator.heardFromMajority(nowNanos, patience.stretched(config.electionMaxNanos(), nowNanos))) {
-            // Check-quorum: the others may have elected another leader, and what is proposed here can't commit.
+            // CheckQuorum: the others may have elected another leader, and proposals here cannot commit.
             stepDown();
             return;
         }
@@ -1528,9 +1544,8 @@ public final class RaftCore {
     }
 
     /**
-     * Leadership goes to the replica with the highest priority once it is fit to lead, from a hollow replica to one
-     * that lacks nothing, and from a full disk to one with room. Looked at now and then, and rarely again after it
-     * failed.
+     * Transfers leadership if a better leader is eligible: a replica with a higher priority, a complete log while this
+     * one is backfilling, or free space while this disk is full. Checks periodically, and backs off after an attempt.
      */
     private void handToBetter() {
         if (nowNanos - betterLeaderDueNanos < 0 || transfer.isPresent() || configs.currentIndex() > commitIndex) {
@@ -1554,7 +1569,7 @@ public final class RaftCore {
         askTarget();
     }
 
-    /** Asks the target of a transfer to campaign once it has the whole log. */
+    /** Sends TimeoutNow to the transfer target once the target has the whole log. */
     private void askTarget() {
         if (role != Role.LEADER || transfer.isEmpty()) {
             return;
@@ -1565,16 +1580,13 @@ public final class RaftCore {
         }
     }
 
-    /**
-     * The last act of a leader that was removed: another replica campaigns at once, without waiting for an election
-     * timeout (R52).
-     */
+    /** Steps down after this leader's removal, and tells the best successor to campaign immediately (R52). */
     private void depart() {
         successors.best(commitIndex, nowNanos).ifPresent(peer -> outbox.now(peer.id, new TimeoutNow(term)));
         stepDown();
     }
 
-    /** An answer of an older leadership is worth nothing (R19), one of a higher term ends this one. */
+    /** Returns whether a response belongs to this leader's term (R19). A higher term makes this replica a follower. */
     private boolean isAnswerToThisLeadership(long answerTerm) {
         if (answerTerm > term) {
             follow(answerTerm, Optional.empty());
@@ -1585,14 +1597,14 @@ public final class RaftCore {
     private void advanceCommit() {
         long claimed = shortfall.claimable(durability.durableIndex(), commitIndex);
         long copied = replicator.majorityMatch(claimed);
-        // Counting copies decides only for entries of the own term; older ones commit with them (R14, figure 8).
+        // Only entries of the current term commit by counting replicas; older entries commit with them (R14, figure 8).
         if (role == Role.LEADER && copied >= termFirstIndex) {
             commitTo(copied);
         }
     }
 
     private boolean canBeginReads() {
-        // Before an entry of this term is committed, the leader doesn't know how far others committed (R44).
+        // A leader does not know the latest commit index until it has committed an entry of its own term (R44).
         return reads.canBegin() && commitIndex >= termFirstIndex;
     }
 
@@ -1604,7 +1616,7 @@ public final class RaftCore {
 
     // ---------------------------------------------------------------------------------------------------- helpers
 
-    /** Becomes a follower of the term, which is the current one or a higher one. */
+    /** Becomes a follower in the given term, which is the current term or a higher one. */
     private void follow(long newTerm, Optional<ReplicaId> newLeader) {
         if (newTerm > term) {
             adoptTerm(newTerm);
@@ -1615,7 +1627,7 @@ public final class RaftCore {
         leader = newLeader;
     }
 
-    /** Stops leading, in the same term. */
+    /** Becomes a follower without a known leader, in the same term. */
     private void stepDown() {
         endLeadership();
         role = Role.FOLLOWER;
@@ -1651,7 +1663,7 @@ public final class RaftCore {
         return durable.term() == term && durable.votedFor().equals(votedFor);
     }
 
-    /** At once if term and vote are on disk, else after they are (R1; docs/internals/raft-rules.md, 7). */
+    /** Sends the message as soon as the term and vote are durable (R1; docs/internals/raft-rules.md, section 7). */
     private void whenTermIsDurable(ReplicaId to, Message message) {
         if (termIsDurable()) {
             outbox.now(to, message);
@@ -1664,7 +1676,7 @@ public final class RaftCore {
         log.evict(Math.min(commitIndex, durability.durableIndex()), config.tailBytesMax());
     }
 
-    /** Entries up to the index have been in memory for long: from now on they are read from the log. */
+    /** Evicts the entries up to the index from memory because of their age. Later reads go to the disk. */
     public void forgetUpTo(long index) {
         log.evict(Math.min(index, Math.min(commitIndex, durability.durableIndex())), 0);
     }
@@ -1678,7 +1690,10 @@ public final class RaftCore {
                 nowNanos + randomElectionNanos() + (isOutranked() || disk.isFull() ? config.electionMinNanos() : 0);
     }
 
-    /** A voter with a higher priority may campaign first; a head start, never a veto, since it may be gone. */
+    /**
+     * Returns whether another voter has a higher priority. That voter gets a head start, but no veto, as it may be
+     * down.
+     */
     private boolean isOutranked() {
         for (PeerProgress peer : replicator.peers()) {
             if (peer.voter && peer.priority > priority && !isLeader(peer.id)) {
@@ -1698,7 +1713,9 @@ public final class RaftCore {
         return boundNanos > 0 ? random.nextLong(boundNanos) : 0;
     }
 
-    /** 20 ms with default timing: a few round trips, two ticks. */
+    /**
+     * Returns the short delay of fast elections: 20 ms with default timing, which is a few round trips or two ticks.
+     */
     private long shortNanos() {
         return config.heartbeatNanos() * 2 / 5;
     }

@@ -6,14 +6,15 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Reads that wait for proof that this replica still leads (ReadIndex, thesis 6.4). Requests of one turn share a round;
- * a round's number is used once, and only answers to it or to a later one confirm it (R44).
+ * The reads that wait for a confirmation of leadership (ReadIndex, Raft dissertation, 6.4). Reads from one event loop
+ * iteration share a heartbeat round. Each round has a unique number, and only responses to that round or a later one
+ * confirm it (R44).
  */
 final class ReadRounds {
 
-    /** More reads than this fail at once. */
+    /** Maximum number of queued reads. Further reads fail immediately. */
     static final int WAITING_MAX = 1 << 16;
-    /** Rounds under way at a time; later requests share the next one. */
+    /** Maximum number of rounds in flight. Later reads share the next round. */
     private static final int OPEN_MAX = 4;
 
     private final ArrayDeque<Round> open = new ArrayDeque<>();
@@ -21,12 +22,12 @@ final class ReadRounds {
     private int waitingCount;
     private long lastRound;
 
-    /** Highest round begun. */
+    /** Returns the number of the latest round started. */
     long lastRound() {
         return lastRound;
     }
 
-    /** Returns false if too many wait already. */
+    /** Queues a read. Returns false if the queue is full. */
     boolean add(long context) {
         if (waitingCount == WAITING_MAX) {
             return false;
@@ -42,14 +43,14 @@ final class ReadRounds {
         return waitingCount > 0 && open.size() < OPEN_MAX;
     }
 
-    /** Begins a round for all that wait. */
+    /** Starts a round for all queued reads. */
     void begin(long readIndex) {
         lastRound++;
         open.add(new Round(lastRound, readIndex, Arrays.copyOf(waiting, waitingCount)));
         waitingCount = 0;
     }
 
-    /** A majority answered this round or a later one. */
+    /** Completes all rounds up to the given one, which a majority has acknowledged. */
     void confirm(long round, List<ReadReady> ready) {
         while (!open.isEmpty() && open.getFirst().number <= round) {
             Round confirmed = open.removeFirst();
@@ -63,7 +64,7 @@ final class ReadRounds {
         return !open.isEmpty();
     }
 
-    /** Leadership ended. */
+    /** Fails all pending reads, because this replica has lost leadership. */
     void failAll(List<Long> failed) {
         for (Round round : open) {
             for (long context : round.contexts) {

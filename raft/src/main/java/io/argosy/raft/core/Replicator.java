@@ -19,8 +19,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The leader's side of replication: which entries each peer has, what to send it next, how far a majority got. Appends
- * are built once per turn, from the state at its end, so that an append's term is always one this replica leads (R11).
+ * The leader's side of log replication. It tracks each peer's progress, decides what to send next, and computes the
+ * index that a majority has. Appends are built at the end of each event loop iteration, so the sender is always the
+ * leader of the term that they carry (R11).
  */
 final class Replicator {
 
@@ -36,7 +37,7 @@ final class Replicator {
     private List<LogRead> logReads = new ArrayList<>();
     private boolean pumpDue;
 
-    // All peers that keep up get the same slice.
+    // The last batch built, which all up-to-date peers share.
     private List<Entry> lastSlice = List.of();
     private long lastSliceFrom;
     private long lastSliceLogEnd;
@@ -50,10 +51,10 @@ final class Replicator {
     }
 
     /**
-     * Another membership is in force. Members that stay keep their progress. A leader still sends to removed ones until
-     * {@link #dropLeft}, but they count for nothing.
+     * Applies a new membership. Remaining members keep their progress. A leader replicates to removed members until
+     * {@link #dropLeft}, but they do not count toward a quorum.
      *
-     * @param sessions of the streams that are open
+     * @param sessions the session of each open append stream
      */
     void reconfigure(Membership membership, Map<ReplicaId, Long> sessions, boolean leading, long nowNanos) {
         TreeMap<ReplicaId, PeerProgress> next = new TreeMap<>();
@@ -99,7 +100,7 @@ final class Replicator {
         return peer;
     }
 
-    /** The removal is committed: those that leave hear of it until then. */
+    /** Sets the time until which removed peers are still replicated to. Called when their removal is committed. */
     void leaveAt(long untilNanos) {
         for (PeerProgress peer : peers) {
             if (peer.leaving && peer.leavesNanos == Long.MAX_VALUE) {
@@ -116,12 +117,12 @@ final class Replicator {
         }
     }
 
-    /** All others, voters or not, sorted by id. */
+    /** Returns all peers, including non-voters, sorted by ID. */
     PeerProgress[] peers() {
         return peers;
     }
 
-    /** Position of a peer, -1 if it is not one. */
+    /** Returns the peer's position in {@link #peers()}, or -1 if the ID is not a peer. */
     int find(ReplicaId id) {
         for (int i = 0; i < peers.length; i++) {
             if (peers[i].id.equals(id)) {
@@ -131,7 +132,7 @@ final class Replicator {
         return -1;
     }
 
-    /** A new leadership begins; the optimistic guess is that every peer has what we have. */
+    /** Resets all progress for a new leader, optimistically assuming that every peer has the whole log. */
     void begin(long nowNanos) {
         peers = Stream.of(peers).filter(peer -> !peer.leaving).toArray(PeerProgress[]::new);
         for (PeerProgress peer : peers) {
@@ -145,7 +146,7 @@ final class Replicator {
         peer.streamOpen = true;
         peer.matchConfirmed = false;
         peer.readFailed = false;
-        // What was under way may be lost; what was confirmed is durable there (R27).
+        // In-flight requests may be lost, but acknowledged entries are durable on the peer (R27).
         long next = peer.matchIndex > 0 ? peer.matchIndex + 1 : Math.min(peer.nextIndex, log.lastIndex() + 1);
         peer.probe(next, nowNanos);
         pumpDue = true;
@@ -156,7 +157,7 @@ final class Replicator {
         peer.probe(peer.matchIndex > 0 ? peer.matchIndex + 1 : peer.nextIndex, nowNanos);
     }
 
-    /** New entries, or room in a window. */
+    /** Schedules a {@link #pump}, because there are new entries or free in-flight capacity. */
     void wake() {
         pumpDue = true;
     }
@@ -208,7 +209,7 @@ final class Replicator {
         }
     }
 
-    /** Never moves match forward (R19); a refusal that answers nothing we still ask is stale. */
+    /** Handles a rejected append. Ignores stale rejections, and never advances the match index (R19). */
     private void onRejected(PeerProgress peer, AppendResponse m, long nowNanos) {
         long refused = m.index();
         if (refused < peer.matchIndex || peer.state == State.SNAPSHOT) {
@@ -218,10 +219,8 @@ final class Replicator {
             if (peer.matchConfirmed) {
                 return;
             }
-            // First answer on a new stream, and the peer no longer has what it confirmed: its folder was put back from
-            // an
-            // older copy, or it lost power in an asynchronous group. It counts for those entries once it has them
-            // again.
+            // The first response on a new stream shows that the peer has lost acknowledged entries: its directory was
+            // restored from a backup, or it lost power with asynchronous flush. Reset its progress.
             peer.matchIndex = 0;
         } else if (peer.state == State.PROBE && refused != peer.nextIndex - 1) {
             return;
@@ -243,7 +242,7 @@ final class Replicator {
         peer.confirmedRound = Math.max(peer.confirmedRound, m.readRound());
     }
 
-    /** Once per heartbeat interval: asks again where nothing was heard, since the transport may lose messages. */
+    /** Retries unanswered appends, because the transport may lose messages. Called once per heartbeat interval. */
     void retry(long nowNanos) {
         for (PeerProgress peer : peers) {
             if (peer.readFailed && nowNanos - peer.readRetryNanos >= 0) {
@@ -260,7 +259,8 @@ final class Replicator {
                     peer.nudge = true;
                     pumpDue = true;
                 } else if (peer.state == State.SNAPSHOT && nowNanos - peer.progressNanos >= config.electionMaxNanos()) {
-                    // It may hold more than it managed to tell us; the last trimmed index is one we can ask about.
+                    // The peer may have more than it has acknowledged. Probe the last trimmed index, whose term is
+                    // known.
                     peer.nextIndex = log.firstIndex();
                     peer.nudge = true;
                     peer.offerDue = true;
@@ -270,7 +270,7 @@ final class Replicator {
         }
     }
 
-    /** Builds all appends of this turn. */
+    /** Builds all append requests of this iteration. */
     void pump(long term, long commitIndex, long nowNanos) {
         pumpDue = false;
         for (PeerProgress peer : peers) {
@@ -296,7 +296,7 @@ final class Replicator {
                 peer.probeSent = peer.state == State.PROBE;
                 peer.progressNanos = nowNanos;
             } else {
-                // Its window is full of what was lost on the way, and the log was trimmed beyond it since.
+                // The in-flight requests were lost, and the log has since been trimmed beyond them.
                 park(peer);
                 pump(peer, term, commitIndex, nowNanos);
                 return;
@@ -337,7 +337,7 @@ final class Replicator {
         logReads.add(new LogRead(peer.id, peer.session, peer.nextIndex, config.batchBytesMax()));
     }
 
-    /** Entries that were read for a peer; sent only if they are still the log's and still what the peer needs. */
+    /** Sends entries that were read from the disk for a peer, if they still match the log and the peer's next index. */
     void onLogRead(PeerProgress peer, long session, List<Entry> entries, long term, long commitIndex, long nowNanos) {
         long from = peer.readFrom;
         if (from == 0 || session != peer.session || !peer.streamOpen) {
@@ -421,8 +421,8 @@ final class Replicator {
     }
 
     /**
-     * Highest index that is durable on a majority; this replica counts only if it is a voter, which a leader that
-     * removed itself no longer is (R52), and only with what its own disk has.
+     * Returns the highest index that is durable on a majority. The leader counts only with its durable index, and not
+     * at all once it has removed itself (R52).
      */
     long majorityMatch(long selfDurableIndex) {
         long[] slots = quorum.slots();
@@ -438,7 +438,7 @@ final class Replicator {
         return quorum.reached();
     }
 
-    /** Highest read round that a majority answered. */
+    /** Returns the highest ReadIndex round that a majority has acknowledged. */
     long majorityRound() {
         long[] slots = quorum.slots();
         int count = 0;
@@ -453,7 +453,7 @@ final class Replicator {
         return quorum.reached();
     }
 
-    /** A majority answered within the span; this replica counts if it is a voter. */
+    /** Returns whether a majority has responded within the time span. This replica counts if it is a voter. */
     boolean heardFromMajority(long nowNanos, long spanNanos) {
         int heard = selfVotes ? 1 : 0;
         for (PeerProgress peer : peers) {
@@ -464,7 +464,9 @@ final class Replicator {
         return heard >= quorum.majority();
     }
 
-    /** Some peer answers, keeps up and has a disk that works, so that it could lead instead. */
+    /**
+     * Returns whether some voter is responsive, is replicating and has a healthy disk, so that it could be the leader.
+     */
     boolean hasHealthySuccessor(long nowNanos, long spanNanos) {
         for (PeerProgress peer : peers) {
             if (peer.voter
@@ -477,7 +479,7 @@ final class Replicator {
         return false;
     }
 
-    /** A peer that is sent a snapshot will lack what lies below it. */
+    /** Returns whether the peer is backfilling. A peer that gets a snapshot will lack the entries before it. */
     boolean isHollow(PeerProgress peer) {
         return peer.state == State.SNAPSHOT || shortfall.isNeededBelow(peer.completeFrom);
     }
@@ -519,7 +521,7 @@ final class Replicator {
         return status;
     }
 
-    /** It answers this leader. */
+    /** Returns whether the peer has an open stream and has responded within the maximum election timeout. */
     boolean isLive(PeerProgress peer, long nowNanos) {
         return peer.streamOpen && nowNanos - peer.heardNanos < config.electionMaxNanos();
     }

@@ -5,16 +5,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the store held at start.
+ * The state that the core restores from storage at startup.
  *
- * @param configs the memberships that the log holds, ascending, the first one in force at {@code firstIndex - 1} or
- *     later; empty for a store without a group
- * @param firstIndex lowest index in the log, {@code lastIndex + 1} if it is empty
- * @param lastIndex highest index in the log, 0 if nothing was ever written
- * @param terms first index of each term in the log, ascending; the first one covers {@code firstIndex - 1},
- *     unless its term is lost
- * @param appliedIndex durable in the state machine, so known to be committed
- * @param electable false while entries of this store are damaged: it votes as the log it had, but does not campaign
+ * @param configs the memberships in the log, in ascending order, starting with the one in effect at {@code firstIndex -
+ *     1} or later; empty for a store without a group
+ * @param firstIndex the lowest index in the log, or {@code lastIndex + 1} if the log is empty
+ * @param lastIndex the highest index in the log, or 0 if nothing was ever written
+ * @param terms the first index of each term, in ascending order; the first element covers {@code firstIndex - 1} unless
+ *     that term is lost
+ * @param appliedIndex the index that is durable in the state machine, and therefore known to be committed
+ * @param electable false while the log has corrupt entries; the replica then votes as if it had them, but does not
+ *     campaign
  */
 public record RestoredState(
         HardState hardState,
@@ -30,7 +31,7 @@ public record RestoredState(
         configs = List.copyOf(configs);
     }
 
-    /** The last membership in the log; empty for a store without a group. */
+    /** Returns the last membership in the log, or empty for a store without a group. */
     public Optional<ConfigAt> membership() {
         return configs.isEmpty() ? Optional.empty() : Optional.of(configs.get(configs.size() - 1));
     }

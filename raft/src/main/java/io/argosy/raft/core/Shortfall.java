@@ -5,37 +5,37 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * What this replica lacks and fetches: entries that are damaged on its disk, bodies below its log's beginning, and the
- * state itself while a snapshot is installed.
+ * Tracks the data that this replica lacks and must fetch: corrupt entries, needed entries before the start of its log,
+ * and the state itself while it waits for a snapshot.
  */
 final class Shortfall {
 
-    /** In ascending order. */
+    /** The lost ranges, in ascending order. */
     private List<LostRange> damaged = List.of();
-    /** From this index on the log is whole. */
+    /** The index from which the log has no trimmed or corrupt entries. */
     private long completeFrom;
-    /** Bodies below it are not needed any more. */
+    /** The lowest index that the state still refers to. */
     private long neededFrom = Long.MAX_VALUE;
 
-    /** Since when this replica campaigns without success. */
+    /** The time since which this replica has been campaigning without finding a leader. */
     private OptionalLong leaderless = OptionalLong.empty();
 
     private boolean installing;
-    /** Present while the state can only go on from a snapshot, which must have at least this index. */
+    /** The minimum index of the snapshot that the state needs, or empty if it needs none. */
     private OptionalLong neededSnapshot = OptionalLong.empty();
-    /** The snapshot is needed because the state cannot pass a lost entry. */
+    /** Whether the snapshot is needed because a lost entry cannot be applied. */
     private boolean stoppedByLoss;
 
     /**
-     * Returns whether anything changed.
+     * Replaces the lost ranges, and returns whether they changed.
      *
-     * @param durableIndex nothing after it is on the disk yet: damage reported there is from before a truncation
+     * @param durableIndex the last index on disk; corruption reported beyond it predates a truncation and is ignored
      */
     boolean damaged(List<LostRange> ranges, long durableIndex) {
         List<LostRange> before = damaged;
         damaged = cut(ranges, durableIndex + 1);
         if (stoppedByLoss && neededSnapshot.isPresent() && !isLost(neededSnapshot.getAsLong())) {
-            neededSnapshot = OptionalLong.empty(); // A peer had the entry, and it was repaired.
+            neededSnapshot = OptionalLong.empty(); // The entry was repaired from a peer.
         }
         return !damaged.equals(before);
     }
@@ -44,7 +44,7 @@ final class Shortfall {
         return damaged;
     }
 
-    /** The log drops the index and all after it, the damage there included. Returns whether that makes it whole. */
+    /** Removes the lost ranges at and after a truncation. Returns whether this removed the last of them. */
     boolean truncateFrom(long index) {
         if (damaged.isEmpty()) {
             return false;
@@ -64,7 +64,7 @@ final class Shortfall {
         return List.copyOf(left);
     }
 
-    /** The first lost entry after the index, 0 if there is none. */
+    /** Returns the index of the first lost entry after the index, or 0 if there is none. */
     long firstLostBehind(long index) {
         for (LostRange range : damaged) {
             if (range.to() > index) {
@@ -74,7 +74,7 @@ final class Shortfall {
         return 0;
     }
 
-    /** As {@link #firstLostBehind}, but only entries whose terms are lost too. */
+    /** Like {@link #firstLostBehind}, but considers only entries whose terms are also lost. */
     long firstUnknownBehind(long index) {
         for (LostRange range : damaged) {
             if (range.to() > index && !range.termsKnown()) {
@@ -88,7 +88,7 @@ final class Shortfall {
         return firstLostBehind(index - 1) == index;
     }
 
-    /** Whether the entry's term is lost too. */
+    /** Returns whether both the entry and its term are lost. */
     boolean isUnknown(long index) {
         for (LostRange range : damaged) {
             if (range.from() <= index && index <= range.to()) {
@@ -98,7 +98,7 @@ final class Shortfall {
         return false;
     }
 
-    /** The first index after the given one whose term is known. */
+    /** Returns the first index after the given one whose term is known. */
     long firstKnownBehind(long index) {
         long next = index + 1;
         for (LostRange range : damaged) {
@@ -109,7 +109,7 @@ final class Shortfall {
         return next;
     }
 
-    /** The entry is lost, and nothing proves that it was ever durable here. */
+    /** Returns whether the entry is lost and nothing proves that it was ever durable locally. */
     boolean isDoubtful(long index) {
         for (LostRange range : damaged) {
             if (range.from() <= index && index <= range.to()) {
@@ -124,8 +124,8 @@ final class Shortfall {
     }
 
     /**
-     * How far this replica may acknowledge the log. A damaged entry that was committed before still counts. One that is
-     * not known to be committed does not, because this disk no longer has it (R32).
+     * Returns the highest index that this replica may acknowledge. A corrupt entry still counts if it is already
+     * committed. Otherwise it does not, because this disk no longer has it (R32).
      */
     long claimable(long verified, long commitIndex) {
         long lost = firstLostBehind(commitIndex);
@@ -138,13 +138,13 @@ final class Shortfall {
     }
 
     /**
-     * What others are told. While the state waits for a snapshot, this replica counts as having nothing to read from.
+     * Returns the start of the complete log as reported to peers. A replica that needs a snapshot reports no entries.
      */
     long completeFrom() {
         return needsSnapshot() ? Long.MAX_VALUE - 1 : completeFrom;
     }
 
-    /** Whether entries below the index are still needed. */
+    /** Returns whether entries below the index are still needed. */
     boolean isNeededBelow(long index) {
         return index > neededFrom;
     }
@@ -154,8 +154,8 @@ final class Shortfall {
     }
 
     /**
-     * Whether to ask complete replicas to lead instead. Only for a while: if none has become leader by then, this one
-     * campaigns itself (R10).
+     * Returns whether this backfilling replica should ask replicas with a complete log to campaign instead. It does so
+     * only for a limited time, and then campaigns normally (R10).
      */
     boolean letsOthersLead(long nowNanos, long spanNanos) {
         if (leaderless.isEmpty()) {
@@ -168,7 +168,7 @@ final class Shortfall {
         leaderless = OptionalLong.empty();
     }
 
-    /** The state can pass the index only by a snapshot: no replica has the entries up to it any more. */
+    /** Records that the state needs a snapshot, because no replica has the entries up to the index any more. */
     void needSnapshot(long upToIndex) {
         stoppedByLoss = isLost(upToIndex) && (neededSnapshot.isEmpty() || stoppedByLoss);
         neededSnapshot = OptionalLong.of(Math.max(upToIndex, neededSnapshot.orElse(0)));

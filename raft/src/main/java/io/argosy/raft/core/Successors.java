@@ -8,12 +8,14 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Which replicas could lead in this leader's place. A target must be able to begin at once: log, disk and applier keep
- * up (R13).
+ * Selects and validates the target of a leadership transfer. The target must be able to serve immediately, so its log,
+ * disk and state machine must all keep up (R13).
  */
 final class Successors {
 
-    /** Entries that the target has but not applied: it would not serve before they are. */
+    /**
+     * Maximum number of committed entries that the target has not applied. It cannot serve until it has applied them.
+     */
     private static final long APPLY_LAG_MAX = 10_000;
 
     private final CoreConfig config;
@@ -28,7 +30,7 @@ final class Successors {
         this.disk = disk;
     }
 
-    /** The fittest: a disk with room, then the highest priority, then the longest log. */
+    /** Returns the best eligible target, preferring a healthy disk, then the highest priority, then the longest log. */
     Optional<PeerProgress> best(long commitIndex, long nowNanos) {
         return Stream.of(replicator.peers())
                 .filter(peer -> unfit(peer, commitIndex, nowNanos).isEmpty())
@@ -48,7 +50,7 @@ final class Successors {
             return forbid(
                     Reason.UNREACHABLE, name + " does not respond to the leader: start it, or choose another replica");
         }
-        // Where this disk is full, one that may be full as well is no worse.
+        // If the local disk is full, a target whose disk may also be full is no worse.
         if (peer.diskSlow && !disk.isFull()) {
             return forbid(
                     Reason.DISK_SLOW,

@@ -3,8 +3,8 @@ package io.argosy.raft.core;
 import io.argosy.raft.ReplicaId;
 
 /**
- * A transfer of leadership under way (thesis 3.10; R13): the leader takes no proposals, waits until the target has its
- * whole log, asks it to campaign, and goes on as before if nothing came of it within an election timeout.
+ * A leadership transfer in progress (Raft dissertation, 3.10; R13). The leader rejects proposals, waits until the
+ * target has its whole log, and sends it TimeoutNow. The transfer is aborted after one election timeout.
  */
 final class TransferProgress {
 
@@ -21,7 +21,7 @@ final class TransferProgress {
         return target;
     }
 
-    /** Whether to ask the target now: once, when it has the whole log. */
+    /** Returns true once when the target has the whole log, to signal that TimeoutNow must be sent. */
     boolean shallAsk(long targetMatchIndex, long lastIndex) {
         if (asked || targetMatchIndex < lastIndex) {
             return false;
@@ -30,7 +30,7 @@ final class TransferProgress {
         return true;
     }
 
-    /** The request may be lost: asks again. A target that campaigns already ignores it. */
+    /** Allows TimeoutNow to be resent, in case it was lost. A target that is already campaigning ignores it. */
     void askAgain() {
         asked = false;
     }

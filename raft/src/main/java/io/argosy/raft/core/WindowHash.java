@@ -3,31 +3,31 @@ package io.argosy.raft.core;
 import io.argosy.raft.Entry;
 
 /**
- * Folds applied entries into one hash per window of the log, entries {@code 1024 k + 1} to {@code 1024 (k + 1)}.
- * Windows do not depend on each other, so that replicas that began at different indexes still compare. Payloads enter
- * by their checksums, which are computed anyway.
+ * Computes one hash per window of applied entries, {@code 1024 k + 1} to {@code 1024 (k + 1)}. Windows are independent,
+ * so replicas that started at different indexes can still compare them. Payloads contribute their existing checksums.
  */
 public final class WindowHash {
 
-    /** Entries of a window. */
+    /** The number of entries per window. */
     public static final int ENTRIES = 1024;
 
     private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
 
     private long nextIndex;
     private long hash;
-    /** The window was seen from its first entry on. */
+    /** Whether the hash covers the current window from its first entry. */
     private boolean whole;
 
-    /** @param appliedIndex the entry after it comes next */
+    /** Creates a hash whose first input is the entry after {@code appliedIndex}. */
     public WindowHash(long appliedIndex) {
         this.nextIndex = appliedIndex + 1;
         this.whole = appliedIndex % ENTRIES == 0;
     }
 
     /**
-     * @param entry the next one
-     * @return whether it ends a window that was seen whole; its hash is {@link #hash()} until the next entry
+     * Adds the next applied entry to the hash.
+     *
+     * @return whether the entry completes a full window; {@link #hash()} returns its hash until the next call
      */
     public boolean ends(Entry entry) {
         long index = entry.index();
