@@ -1,8 +1,10 @@
 /**
- * The face of the module: consensus over opaque entries. {@link io.argosy.raft.RaftNode} is what a server talks to,
- * {@link io.argosy.raft.StateMachine} what it brings. Nothing here knows of topics, messages or RocksDB.
+ * The API of the Raft module, which provides consensus over opaque entries. A server calls
+ * {@link io.argosy.raft.RaftNode} and implements {@link io.argosy.raft.StateMachine}. The module knows nothing about
+ * topics, messages or RocksDB.
  *
- * <p>Rules cited as R1 to R62 are those of docs/internals/raft-rules.md.
+ * <p>References such as R14 are to the rules in docs/internals/raft-rules.md, and references such as D2 are to
+ * docs/internals/decisions.md.
  */
 @NullMarked
 package io.argosy.raft;

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The apply lane: feeds committed and locally durable entries to the state machine in runs, then answers the proposals
- * and reads that waited for them.
+ * The worker that applies committed, locally durable entries to the state machine in batches, and then completes the
+ * proposals and reads that waited for them.
  */
 final class Applier implements Lane {
 
@@ -30,8 +30,8 @@ final class Applier implements Lane {
     private static final int RUN_BYTES_MAX = 4 << 20;
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
     /**
-     * How long entries are gathered for the next run if no proposer waits for them: small runs cost a follower more
-     * than its disk does.
+     * How long entries accumulate for the next batch if no proposer is waiting. On a follower, applying small batches
+     * costs more than the disk writes.
      */
     private static final long GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -47,36 +47,36 @@ final class Applier implements Lane {
     private WindowHash window;
     private final Queue<Window> windows = new SpscUnboundedArrayQueue<>(16);
 
-    // From the loop. Proposals are queued before the index that decides them can reach the target.
+    // Filled by the event loop. A proposal is queued before targetIndex reaches the index that decides it.
     private final Queue<Proposal> proposals = new SpscUnboundedArrayQueue<>(1024);
     private final Queue<WaitingRead> reads = new SpscUnboundedArrayQueue<>(64);
     private volatile long targetIndex;
-    /** A caller waits until everything up to here is applied. */
+    /** The highest index for which a caller is waiting. */
     private volatile long awaitedIndex;
-    /** The last run is so short ago that only what is awaited is work. */
+    /** Whether the applier is accumulating a batch, so that only entries with a waiting caller wake it. */
     private volatile boolean gathering;
 
     private volatile boolean finishing;
     private volatile boolean stopped;
 
-    /** Higher than the target only while a snapshot is being installed. */
+    /** The last applied index. It exceeds targetIndex only while a snapshot is being installed. */
     private volatile long appliedIndex;
 
-    /** The applied index when the lane last ran out of work. */
+    /** The applied index at the time when the applier last became idle. */
     private long idleIndex;
 
     private boolean damageSaid;
-    /** Entries that the state had no room for: they are applied again before any others. */
+    /** The batch that failed because the state's disk was full. It is retried before any other entries. */
     private List<Entry> refused = List.of();
-    /** Waits for a repair, or for room on the disk: until the next attempt the only other work is to end. */
+    /** Whether the applier is waiting for a repair or for disk space, so that new entries do not wake it. */
     private volatile boolean waitsForDisk;
 
     private volatile @Nullable Restore restore;
 
-    /** A snapshot that replaces the state; {@code restored} is called when it did. */
+    /** A request to replace the state with a snapshot. {@code restored} is called on completion. */
     private record Restore(Path folder, long index, Runnable restored) {}
 
-    /** Entries 1024 at a time, and their hash. */
+    /** The hash of a window of 1,024 applied entries. */
     record Window(long endIndex, long hash) {}
 
     private record WaitingRead(long index, CompletableFuture<Long> answer) {}
@@ -100,7 +100,7 @@ final class Applier implements Lane {
 
     // ------------------------------------------------------------------------------------------ for the loop thread
 
-    /** The proposal has its place in the log; answer it when that place is decided. */
+    /** Registers an appended proposal, which is completed once its log index is decided. */
     void await(Proposal proposal) {
         proposals.add(proposal);
     }
@@ -111,18 +111,22 @@ final class Applier implements Lane {
         wake.raise();
     }
 
-    /** Replaces the state by that of a snapshot, between two runs, and goes on after it. */
+    /** Schedules the state to be replaced with a snapshot between two batches. Applying then resumes after it. */
     void restore(Path folder, long index, Runnable restored) {
         restore = new Restore(folder, index, restored);
         wake.raise();
     }
 
-    /** The oldest window that was applied and not taken yet. */
+    /** Removes and returns the oldest pending window hash. */
     Optional<Window> takeWindow() {
         return Optional.ofNullable(windows.poll());
     }
 
-    /** @param awaited whether a caller waits for it, as proposers wait on the leader */
+    /**
+     * Raises the index up to which entries are applied.
+     *
+     * @param awaited whether a caller is waiting for the index, as proposers do on the leader
+     */
     void applyUpTo(long index, boolean awaited) {
         if (index > targetIndex) {
             if (awaited) {
@@ -141,18 +145,18 @@ final class Applier implements Lane {
         return appliedIndex;
     }
 
-    /** Committed and durable here: may be read. */
+    /** Returns the highest index that is committed and locally durable, and may therefore be read. */
     long targetIndex() {
         return targetIndex;
     }
 
-    /** Applies what is committed, then ends. */
+    /** Stops the applier once it has applied all committed entries. */
     void finish() {
         finishing = true;
         wake.raise();
     }
 
-    /** Ends after the current run. */
+    /** Stops the applier after the current batch. */
     void stop() {
         stopped = true;
         wake.raise();
@@ -199,12 +203,12 @@ final class Applier implements Lane {
         } catch (IOException e) {
             throw new DiskFailure("restoring the state from " + due.folder + " failed", e);
         }
-        // A snapshot does not tell whether these proposals were committed.
+        // A snapshot does not show whether these proposals were committed.
         for (Proposal head = proposals.peek(); head != null && head.index <= due.index; head = proposals.peek()) {
             proposals.remove();
             head.listener.accept(new ProposeResult.Indeterminate(head.term));
         }
-        // The target stays: the log may still hold something else up to there, and would be read.
+        // Do not raise targetIndex yet: the log may still have different entries up to the snapshot index.
         window = new WindowHash(due.index);
         refused = List.of();
         appliedIndex = due.index;
@@ -213,7 +217,7 @@ final class Applier implements Lane {
         due.restored.run();
     }
 
-    /** Returns when to step again. */
+    /** Applies one batch, and returns the nanoseconds until the next step. */
     private long applyRun(long target) {
         List<Entry> run = refused.isEmpty() ? nextRun(target) : refused;
         if (run.isEmpty()) {
@@ -241,7 +245,7 @@ final class Applier implements Lane {
         return 0;
     }
 
-    /** How long to pause; {@code ENDED} if this lane must end now. */
+    /** Returns the retry delay, or {@code ENDED} during shutdown. */
     private long standStill(long nanos) {
         return finishing ? ENDED : nanos;
     }
@@ -258,8 +262,8 @@ final class Applier implements Lane {
             int usable = (int) Math.min(read.size(), target - from + 1);
             return read.subList(0, usable);
         } catch (DamagedEntryException e) {
-            // Never skipped, never guessed (R32, R42). The replica goes on acknowledging and voting, but its state
-            // stands still until the entry is whole again.
+            // A corrupt entry is never skipped (R32, R42). The replica continues to acknowledge and vote, but applies
+            // nothing until the entry is repaired.
             if (!damageSaid) {
                 log.error("cannot apply an entry that is corrupt on this disk index={}", from, e);
                 damageSaid = true;
@@ -273,9 +277,9 @@ final class Applier implements Lane {
     }
 
     /**
-     * What is applied decides proposals: the one at this index if the terms match. One of an older term at this or a
-     * higher index is dead, for no log that holds a committed entry of a newer term can hold it after that entry. A
-     * mere truncation here decides nothing, because the entry may live on elsewhere.
+     * Completes the proposals that the applied entry decides. The proposal at this index succeeded if the terms match.
+     * A proposal of an older term at this or a higher index failed, because it cannot follow a committed entry of a
+     * newer term. A local truncation alone decides nothing, because another replica may still have the entry.
      */
     private void decide(Entry applied) {
         for (Proposal head = proposals.peek(); head != null; head = proposals.peek()) {
@@ -296,9 +300,7 @@ final class Applier implements Lane {
         return head != null && head.index <= appliedIndex;
     }
 
-    /**
-     * @return whether any were answered; read indexes never decrease, so that the first one that must wait is the last
-     */
+    /** Completes the reads whose index is applied, and returns whether there were any. The queue is in index order. */
     private boolean answerReads() {
         boolean any = false;
         while (readIsDue()) {
@@ -309,7 +311,7 @@ final class Applier implements Lane {
         return any;
     }
 
-    /** After loop and applier have ended: these will not be decided any more. */
+    /** Fails all pending proposals and reads. Called after the event loop and the applier have stopped. */
     void abandon(RuntimeException readFailure) {
         for (Proposal head = proposals.poll(); head != null; head = proposals.poll()) {
             head.listener.accept(new ProposeResult.Indeterminate(head.term));

@@ -22,13 +22,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a group comes into the world (D1): every seed must be there and empty, then all adopt one membership.
+ * Bootstraps a new Raft group (D1). Every seed (configured peer) must be reachable and empty. All seeds then adopt the
+ * same initial membership.
  *
- * <p>The seed with the lowest id adopts first. So of two creators at the same moment one wins there, before the other
- * has changed anything. If the creator dies between two adoptions, any seed can finish: the ones that have adopted tell
- * the membership, and it names store UUIDs, so that only the very stores that were asked then can be completed now. A
- * store that was wiped meanwhile has another UUID and stops it: two wiped replicas never make a group of their own
- * beside the third.
+ * <p>The seed with the lowest ID adopts it first. If two bootstraps run concurrently, one wins at that seed before the
+ * other has changed anything. If a bootstrap is interrupted, any seed can finish it with the membership that the other
+ * seeds have adopted. That membership contains store UUIDs, so only the original stores can complete it. A wiped store
+ * has a new UUID and makes the bootstrap fail, so two wiped replicas never form a second group without the third.
  */
 final class Birth {
 
@@ -85,7 +85,7 @@ final class Birth {
                 });
     }
 
-    /** The membership to adopt: a new one if all seeds are empty, that of an interrupted birth if it fits all seeds. */
+    /** Returns a new membership if all seeds are empty, or that of an interrupted bootstrap if it matches all seeds. */
     private Membership decide(Map<ReplicaId, StoreDescription> seeds) {
         seeds.forEach((seed, description) -> {
             if (!description.member().id().equals(seed)) {
@@ -130,7 +130,7 @@ final class Birth {
         return existing;
     }
 
-    /** One after the other, in the order of ids. */
+    /** Makes the seeds adopt the membership one at a time, in ID order. */
     private CompletableFuture<Void> adoptAll(List<ReplicaId> missing, Membership membership) {
         CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
         for (ReplicaId seed : missing) {

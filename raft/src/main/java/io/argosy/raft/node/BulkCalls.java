@@ -5,16 +5,16 @@ import io.argosy.raft.transport.Bulk;
 import java.io.IOException;
 import java.util.Optional;
 
-/** How the bulk lane asks peers. */
+/** Sends snapshot and log fetch requests to peers for the {@link BulkLane}. */
 interface BulkCalls {
 
-    /** On the bulk lane. */
+    /** Handles a response on the bulk transfer thread. */
     @FunctionalInterface
     interface Receiver {
         void receive(Bulk.Answer answer) throws IOException;
     }
 
-    /** On the bulk lane; empty if the peer could not be asked. */
+    /** Handles a response on the bulk transfer thread. The argument is empty if the request failed. */
     @FunctionalInterface
     interface MaybeReceiver {
         void receive(Optional<Bulk.Answer> answer) throws IOException;

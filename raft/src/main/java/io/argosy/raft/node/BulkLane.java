@@ -22,14 +22,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The lane of large data: gives snapshots and log to peers, and fetches what this replica lacks. Waits for the disk, so
- * it is a lane of its own; nothing that Raft decides waits for it.
+ * The worker for bulk transfers: it serves snapshots and log entries to peers, fetches missing data, and runs the
+ * scrubber. It has its own thread because it blocks on the disk, and Raft decisions never wait for it.
  */
 final class BulkLane implements Lane {
 
     private static final Logger log = LoggerFactory.getLogger(BulkLane.class);
 
-    /** When more requests of peers wait than this, further ones are refused. */
+    /** The queue length above which further peer requests are rejected. */
     private static final int TASKS_MAX = 1024;
 
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -78,7 +78,7 @@ final class BulkLane implements Lane {
 
     // ---------------------------------------------------------------------------------------------- for any thread
 
-    /** A peer asks. */
+    /** Queues a peer's request for snapshot or log data. */
     CompletableFuture<Bulk.Answer> serve(ReplicaId from, Bulk.Request request) {
         if (stopped || tasks.size() > TASKS_MAX) {
             return CompletableFuture.completedFuture(
@@ -89,12 +89,12 @@ final class BulkLane implements Lane {
         return answer;
     }
 
-    /** The leader offers a snapshot. */
+    /** Starts fetching the snapshot that the leader offers. */
     void fetchSnapshot(ReplicaId leader) {
         post(() -> fetch.begin(leader, nanoClock.getAsLong()));
     }
 
-    /** The core wants the snapshot that is complete. */
+    /** Publishes the fetched snapshot, after the core has decided to install it. */
     void publish(boolean keepsLog, Runnable published) {
         post(() -> {
             fetch.publish(keepsLog);
@@ -114,12 +114,12 @@ final class BulkLane implements Lane {
         });
     }
 
-    /** Log may be missing or damaged here. */
+    /** Schedules a check for missing or corrupt log entries. */
     void checkLog() {
         post(() -> logFetch.check(nanoClock.getAsLong()));
     }
 
-    /** Everything at rest is read, now; at this rate, or, if 0, at the configured one. */
+    /** Starts a scrub now at the given rate, or at the configured rate if it is 0. */
     void scrub(long bytesPerSecond) {
         post(() -> scrub.begin(bytesPerSecond, nanoClock.getAsLong()));
     }
@@ -128,7 +128,7 @@ final class BulkLane implements Lane {
         return scrub.status();
     }
 
-    /** Nothing above it may be trimmed. */
+    /** Returns the highest index that may be trimmed while a peer is reading a snapshot. */
     long pinnedIndex() {
         return source.pinnedIndex();
     }
@@ -142,7 +142,7 @@ final class BulkLane implements Lane {
         wake.raise();
     }
 
-    /** Ends after the current task. */
+    /** Stops the worker after the current task. */
     void stop() {
         stopped = true;
         wake.raise();
@@ -170,7 +170,7 @@ final class BulkLane implements Lane {
             long nextNanos = Math.min(Math.min(fetch.step(now), logFetch.step(now)), source.step(now));
             return Math.min(Math.min(IDLE_NANOS, nextNanos), scrub.step(now));
         } catch (DiskFullException e) {
-            // What was being fetched is dropped, which frees its space, and fetched again later (R35).
+            // Discard the partial download to free its space, and fetch it again later (R35).
             log.warn("disk full, fetching from peers is paused reason={}", e.getMessage());
             giveUp();
             return RETRY_NANOS;

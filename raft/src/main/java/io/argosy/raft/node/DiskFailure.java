@@ -2,7 +2,7 @@ package io.argosy.raft.node;
 
 import java.io.IOException;
 
-/** The disk gave an error that nothing may follow (R30): the replica stops. */
+/** An unrecoverable disk error, which stops the replica (R30). */
 final class DiskFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

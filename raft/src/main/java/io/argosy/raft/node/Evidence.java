@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a replica writes when it stops because it cannot go on: {@code evidence/<time>} in its data folder. Files:
- * {@code what.txt} (what broke, where), {@code state.txt}, {@code config.txt}, {@code inputs.txt} (the last inputs of
- * the loop). None of them holds message bodies or secrets.
+ * Writes a diagnostic bundle to {@code evidence/<time>} in the data directory when a replica stops after a fatal error.
+ * The bundle contains {@code what.txt} (the error and stack trace), {@code state.txt}, {@code config.txt} and
+ * {@code inputs.txt} (the last event loop inputs). It contains no message bodies or secrets.
  */
 final class Evidence {
 
@@ -27,7 +27,9 @@ final class Evidence {
 
     static final String FOLDER = "evidence";
 
-    /** A replica that fails again after each start must not fill the disk; the first bundles tell the most. */
+    /**
+     * Prevents a crash loop from filling the disk. The first bundles are kept, because they are the most informative.
+     */
     private static final int BUNDLES_MAX = 16;
 
     private static final DateTimeFormatter NAME =
@@ -42,10 +44,10 @@ final class Evidence {
     }
 
     /**
-     * Writes a bundle; durable on return.
+     * Writes and fsyncs a bundle.
      *
-     * @param state lines about what the replica was doing
-     * @return its folder, empty if it could not be written, or there are enough
+     * @param state a description of the replica's state
+     * @return the bundle's directory, or empty if the write failed or the maximum number of bundles exists
      */
     Optional<Path> write(Instant now, String lane, Throwable cause, String state, String inputs) {
         Path all = config.dataFolder().toAbsolutePath().resolve(FOLDER);
@@ -72,7 +74,7 @@ final class Evidence {
             disk.syncFolder(config.dataFolder().toAbsolutePath());
             return Optional.of(bundle);
         } catch (IOException | RuntimeException e) {
-            // The replica stops anyhow, and says why in its log.
+            // The replica stops regardless, and logs the original cause.
             log.error("evidence could not be written folder={}", bundle, e);
             return Optional.empty();
         }

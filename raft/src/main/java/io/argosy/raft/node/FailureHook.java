@@ -1,19 +1,19 @@
 package io.argosy.raft.node;
 
-/** What happens to the process when its replica cannot go on (D14): a dead replica is safer than a wrong one. */
+/** Handles a fatal replica error, normally by halting the process (D14). Stopping is safer than continuing. */
 @FunctionalInterface
 public interface FailureHook {
 
-    /** As sysexits' EX_IOERR: the disk failed. */
+    /** Exit code for a disk failure (EX_IOERR in sysexits). */
     int DISK_FAILED = 74;
 
-    /** As sysexits' EX_DATAERR: files of the state are damaged; the next start rebuilds it. */
+    /** Exit code for corrupt state files, which the next startup rebuilds (EX_DATAERR in sysexits). */
     int STATE_DAMAGED = 65;
 
-    /** As sysexits' EX_SOFTWARE: an invariant is broken, or the state machine threw. */
+    /** Exit code for a violated invariant or an exception from the state machine (EX_SOFTWARE in sysexits). */
     int BROKEN = 70;
 
-    /** Ends the process at once; no shutdown hook gets a chance to write anything. */
+    /** Halts the process immediately, without running shutdown hooks that could write data. */
     FailureHook HALT = (exitCode, cause) -> Runtime.getRuntime().halt(exitCode);
 
     /** Called once, on the thread that failed, after the failure was logged. */

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** What the loop is told, in the order in which it is told. */
+/** An event for the replica's event loop. Events are processed in the order in which they were queued. */
 sealed interface Input permits Proposal, Input.Received, Input.Peer, Input.Read, Input.LogRead, Input.Other {
 
     record Received(ReplicaId from, Message message, int sizeBytes) implements Input {}
@@ -27,10 +27,14 @@ sealed interface Input permits Proposal, Input.Received, Input.Peer, Input.Read,
 
     record Read(CompletableFuture<Long> answer) implements Input {}
 
-    /** @param entries none if they could not be read */
+    /**
+     * The result of reading log entries for a follower.
+     *
+     * @param entries the entries, or an empty list if the read failed
+     */
     record LogRead(ReplicaId peer, long session, List<Entry> entries) implements Input {}
 
-    /** Rare. */
+    /** An infrequent event. */
     sealed interface Other extends Input {}
 
     record Adopted(Membership membership, CompletableFuture<Void> answer) implements Other {}
@@ -39,27 +43,24 @@ sealed interface Input permits Proposal, Input.Received, Input.Peer, Input.Read,
 
     record DamageFound() implements Other {}
 
-    /**
-     * The first of these entries, which is damaged here, was trimmed elsewhere; the file that they are in stays as it
-     * is.
-     */
+    /** The first of these entries is corrupt locally and trimmed on the peers, so its segment cannot be repaired. */
     record Unrepairable(IndexRange entries) implements Other {}
 
-    /** A snapshot has been fetched and checked. */
+    /** A snapshot has been fetched and verified. */
     record SnapshotComplete(SnapshotManifest manifest) implements Other {}
 
-    /** The state machine holds the snapshot's state. */
+    /** The state machine has restored the snapshot. */
     record StateRestored(SnapshotManifest manifest, boolean keepsLog) implements Other {}
 
-    /** The log begins after the snapshot, or goes on as it was. */
+    /** The snapshot is installed: the log now starts after it, or was kept unchanged. */
     record SnapshotTakenOver(SnapshotManifest manifest, boolean keepsLog) implements Other {}
 
-    /** Damaged or missing log was put into its place. */
+    /** A segment with corrupt or missing entries has been replaced. */
     record LogRepaired() implements Other {}
 
     record Change(MembershipChange change, CompletableFuture<OperatorResult> answer) implements Other {}
 
-    /** What the change would be answered. */
+    /** A dry run of a membership change. */
     record Judge(MembershipChange change, CompletableFuture<OperatorResult> answer) implements Other {}
 
     record Transfer(Optional<ReplicaId> to, CompletableFuture<OperatorResult> answer) implements Other {}

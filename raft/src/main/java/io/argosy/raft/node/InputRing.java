@@ -15,23 +15,30 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The newest inputs of the loop, for the evidence of a replica that stops. Eight words per input, overwritten in turn;
- * nothing is allocated when one is noted, because that happens for every message, always. Bodies are not kept: they are
- * in the log. Belongs to the loop; read after it has ended, or by a reader that accepts a torn line.
+ * A ring buffer of the latest event loop inputs, for the diagnostic bundle. Each input takes eight longs. Recording
+ * allocates nothing, because it runs for every message. Payloads are not recorded. Owned by the event loop; another
+ * thread that reads it while the loop runs may see a partly written record.
  */
 final class InputRing {
 
-    /** Inputs that are kept. */
+    /** The number of inputs that are kept. */
     static final int INPUTS = 10_000;
 
     private static final int WORDS = 8;
     private static final int VALUES = WORDS - 2;
     private static final List<Class<?>> OTHERS = List.of(Input.Other.class.getPermittedSubclasses());
 
-    /** @param code its place in {@link #KINDS} */
+    /**
+     * The format of one type of input.
+     *
+     * @param code its position in {@link #KINDS}
+     */
     private record Kind(int code, String name, List<String> values) {}
 
-    /** why: 0 silence of the leader, 1 a transfer, 2 the leader is known to be gone. */
+    /**
+     * The value "why" is 0 for an election timeout, 1 for a leadership transfer, and 2 if the leader is known to be
+     * gone.
+     */
     private static final Kind VOTE_REQUEST =
             new Kind(0, "VOTE_REQUEST", List.of("term", "lastIndex", "lastTerm", "preVote", "why", "hollow"));
 
@@ -56,7 +63,7 @@ final class InputRing {
     private static final Kind PEER_UNREACHABLE = new Kind(12, "PEER_UNREACHABLE", List.of());
     private static final Kind PEER_LOST = new Kind(13, "PEER_LOST", List.of());
     private static final Kind LOG_READ = new Kind(14, "LOG_READ", List.of("session", "entries"));
-    /** By its place in {@link #OTHERS}. */
+    /** An infrequent event, identified by its position in {@link #OTHERS}. */
     private static final Kind OTHER = new Kind(15, "OTHER", List.of());
 
     private static final Kind PERSISTED = new Kind(16, "PERSISTED", List.of("sequence"));
@@ -238,15 +245,15 @@ final class InputRing {
         count++;
     }
 
-    /** How many were noted, those that were overwritten included. */
+    /** Returns the total number of recorded inputs, including overwritten ones. */
     long count() {
         return count;
     }
 
     /**
-     * One line per input, the oldest first.
+     * Formats one line per input, oldest first.
      *
-     * @param nowNanos the lines tell how long before it
+     * @param nowNanos the time to which the printed timestamps are relative
      */
     String lines(long nowNanos) {
         StringBuilder out = new StringBuilder();

@@ -1,37 +1,37 @@
 package io.argosy.raft.node;
 
 /**
- * The work of one thread, a step at a time. A server gives each lane a thread; the simulator steps the same lanes at
- * moments of virtual time. Lanes share nothing but queues and counters that only rise.
+ * A worker whose loop is driven from outside, one step at a time. A server runs each worker on its own thread, and the
+ * simulator steps the same workers in virtual time. Workers share only queues and increasing counters.
  */
 interface Lane {
 
-    /** Answer of {@link #step} after the last one. */
+    /** The result of the final {@link #step}. */
     long ENDED = -1;
 
     /**
-     * Does what is due. Never waits for anything but the disk.
+     * Performs the pending work. Blocks only on disk I/O.
      *
-     * @return 0 if there may be more to do; else the nanos after which to step again unless there is work before;
-     *     {@link #ENDED} if there will be none
+     * @return 0 if there may be more work, {@link #ENDED} if the worker has stopped, or otherwise the nanoseconds until
+     *     the next step unless new work arrives earlier
      */
     long step();
 
-    /** Whether a step is due before the time that the last one named. Any thread. */
+    /** Returns whether a step is needed before the delay that the last step returned. May be called from any thread. */
     boolean hasWork();
 
     /**
-     * After a step that named a time: how long the lane may be left alone if it has no work, in place of that time.
-     * Asked by the thread that made the step.
+     * Returns how long an idle worker may sleep, if that is longer than the delay that the last step returned. Called
+     * by the thread that ran that step.
      */
     default long restNanos() {
         return 0;
     }
 
-    /** Tells the thread that steps a lane that it has work; costs next to nothing while the lane is busy. */
+    /** Wakes the thread that runs a worker. This is nearly free while the worker is busy. */
     @FunctionalInterface
     interface Wake {
-        /** Call after the work was made visible. */
+        /** Signals new work. Must be called after the work is visible to the worker. */
         void raise();
     }
 }

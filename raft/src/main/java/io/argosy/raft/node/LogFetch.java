@@ -23,12 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches log that this replica lacks: what is damaged on its disk, and the bodies below the beginning of a hollow log,
- * newest first (D2). Each time it writes one file of the log again, aside, and the writer puts it into its place.
+ * Fetches missing log entries from peers: corrupt entries, and older entries to backfill, newest first (D2). It
+ * rebuilds one segment at a time in a temporary file, which the log writer then renames into place.
  *
- * <p>What a peer gives is taken if it is certain to be what was here (R32): it is committed there and up to here, so
- * that there is only one such entry; or its term is the one that this log knows for that index, and index and term name
- * an entry. On the bulk lane.
+ * <p>A peer's entry is accepted only if it must be the same entry (R32): either its index is committed on both
+ * replicas, or it has the term that the local log records for that index. Runs on the bulk transfer thread.
  */
 final class LogFetch {
 
@@ -47,27 +46,27 @@ final class LogFetch {
     private Optional<LogPatch> patch = Optional.empty();
     private List<ReplicaId> sources = List.of();
     private int source;
-    /** The last index that peers could not give, and how many of them were asked for it. */
+    /** The last index that peers could not provide, and the number of peers that were asked for it. */
     private long refusedIndex;
 
     private int refusals;
-    /** Peers that answered that they don't have it: trimmed, damaged, or never had. */
+    /** The peers that responded that the entry is trimmed, corrupt or beyond the end of their log. */
     private final Set<ReplicaId> lackedBy = new HashSet<>();
 
     private boolean prepending;
-    /** Unless older log is being fetched: the file that is rewritten, and the part of it that is kept. */
+    /** During a repair, the index range of the segment being rewritten, and the part of that range to keep. */
     private IndexRange file = new IndexRange(1, 1);
 
     private IndexRange wanted = new IndexRange(1, 1);
 
-    /** Files that could not be repaired in this round; later ones are tried all the same. */
+    /** Segments that could not be repaired in this round. Later segments are still attempted. */
     private final Set<IndexRange> stuck = new HashSet<>();
 
     private boolean prependingStuck;
 
     private long fetchedBytes;
     private boolean trimmedElsewhere;
-    /** The patch is only the end of its file, because no replica has the beginning. */
+    /** Whether the patch covers only the end of its segment, because no replica has the beginning. */
     private boolean shortened;
 
     private long dueNanos;
@@ -76,42 +75,43 @@ final class LogFetch {
 
     private enum Phase {
         IDLE,
-        /** Asks where a file of the older log begins, if hollow, or which term is before what is lost. */
+        /** Querying a peer for the start of the segment to backfill, or for the term before the lost entries. */
         LOCATING,
         FILLING,
-        /** A call is under way. */
+        /** A request to a peer is in flight. */
         WAITING,
-        /** The writer puts the file into its place. */
+        /** The log writer is renaming the new segment into place. */
         INSERTING
     }
 
-    /** What it asks the rest of the replica. */
+    /** The operations that the fetcher needs from the replica. */
     interface Surroundings {
-        /** The peers to ask, the best first. */
+        /** Returns the peers to fetch from, in order of preference. */
         List<ReplicaId> peers();
 
-        /** Committed, and so the same everywhere. */
+        /** Returns the commit index, up to which all replicas have the same entries. */
         long committedIndex();
 
-        /** Bodies from here on are wanted. */
+        /** Returns the lowest index that the state still refers to. */
         long neededFromIndex();
 
         /**
-         * Up to here the log is not needed: the durable state covers it, and no peer reads a snapshot that it must
-         * follow.
+         * Returns the highest index that may be trimmed: the durable state covers it, and no snapshot reader needs it.
          */
         long droppableIndex();
 
-        /** Runs on the writer's lane, then the second on this one. */
+        /** Runs {@code action} on the log writer thread, and then {@code done} on the bulk transfer thread. */
         void change(LogWriter.DiskAction action, Runnable done);
 
-        /** The first of these is damaged here, and others have trimmed it: its file cannot be rewritten for now. */
+        /**
+         * Reports that the first of these entries is corrupt locally and trimmed on peers, so it cannot be repaired.
+         */
         void unrepairable(IndexRange entries);
 
-        /** The log is more whole than before. */
+        /** Reports that entries were repaired or backfilled. */
         void repaired();
 
-        /** The log begins at a higher index than before. */
+        /** Reports that the first index of the log has increased. */
         void trimmed();
     }
 
@@ -123,12 +123,12 @@ final class LogFetch {
         this.around = around;
     }
 
-    /** Any thread. */
+    /** Returns the progress of the current fetch. May be called from any thread. */
     Optional<Catchup> progress() {
         return progress;
     }
 
-    /** Something may be missing. */
+    /** Schedules a check for missing or corrupt entries. */
     void check(long nowNanos) {
         if (phase == Phase.IDLE) {
             due = true;
@@ -136,7 +136,7 @@ final class LogFetch {
         }
     }
 
-    /** Returns the nanos until the next step. */
+    /** Performs the pending work, and returns the nanoseconds until the next step. */
     long step(long nowNanos) throws IOException {
         if (phase == Phase.IDLE) {
             if (!due) {
@@ -201,14 +201,14 @@ final class LogFetch {
         }
     }
 
-    /** There is damage in the file that is being written. That file must be sealed before it can be rewritten. */
+    /** Returns whether the active segment is corrupt. It must be sealed before it can be rewritten. */
     private boolean isDamagedBehindFiles() {
         List<IndexRange> ranges = raftLog.patchRanges();
         return raftLog.damage().stream()
                 .anyMatch(d -> ranges.stream().noneMatch(r -> r.from() <= d.toIndex() && d.toIndex() <= r.to()));
     }
 
-    /** On the writer's lane. */
+    /** Runs the action on the log writer thread. A full disk is only logged, and the repair is retried later. */
     private static void unlessFull(LogWriter.DiskAction action) throws IOException {
         try {
             action.run();
@@ -227,7 +227,7 @@ final class LogFetch {
         phase = Phase.FILLING;
     }
 
-    /** The peer that gives the first entry also tells the term of the entry before it. */
+    /** Fetches the first entries, together with the term of the entry before them. */
     private void askForTermInFront() {
         IndexRange range = wanted;
         ask(new Bulk.ReadLog(range.from(), range.to(), Bulk.PART_BYTES_MAX), first -> {
@@ -244,7 +244,7 @@ final class LogFetch {
         });
     }
 
-    /** Files of the giver are copied one by one: it says where the one before our log begins. */
+    /** Finds the range to fetch. A backfill copies one peer segment at a time, so it asks where that segment starts. */
     private void locate() {
         if (!prepending) {
             askForTermInFront();
@@ -284,7 +284,7 @@ final class LogFetch {
             } catch (DamagedEntryException e) {
                 log.debug("more corruption found during repair index={}", next);
             } catch (TrimmedException | IllegalArgumentException e) {
-                // Reading at a pace takes long, and insert() would refuse it anyway.
+                // Stop early: a throttled read takes long, and insert() would reject the patch anyway.
                 abandon("the log was trimmed or truncated during the fetch");
                 return;
             }
@@ -348,14 +348,14 @@ final class LogFetch {
         long question = ++questions;
         calls.ask(sources.get(source), request, answer -> {
             if (phase != Phase.WAITING || question != questions) {
-                return; // a snapshot came in between, and maybe another question
+                return; // Stale response: a snapshot has restarted the fetch.
             }
             phase = before;
             if (answer.isPresent() && answer.get() instanceof Bulk.LogPart part) {
                 pace.moved(sizeOf(part.entries()), calls.nowNanos());
                 receiver.receive(part);
             } else {
-                // Where older log begins is asked in two steps, which are one question.
+                // Locating a backfill segment takes two requests, whose failures count for the same index.
                 long index = prepending && before == Phase.LOCATING ? raftLog.firstIndex() - 1 : request.fromIndex();
                 if (answer.isPresent() && answer.get() instanceof Bulk.Refused refused) {
                     refused(index, refused.reason());
@@ -375,7 +375,7 @@ final class LogFetch {
         }
     }
 
-    /** A peer that lacks one entry may have what follows it. */
+    /** Resets the failure count when the index changes, because a peer that lacks one entry may have the next. */
     private void forgetRefusalsOfOthersThan(long index) {
         if (refusedIndex != index) {
             refusedIndex = index;
@@ -392,7 +392,7 @@ final class LogFetch {
         return bytes;
     }
 
-    /** Each peer is asked once for an entry, whichever gave the entries before it. */
+    /** Switches to the next peer, and gives up once every peer has failed to provide this entry. */
     private void nextSource(long index, String reason) throws IOException {
         log.info("cannot fetch log entries index={} from={} reason={}", index, sources.get(source), reason);
         forgetRefusalsOfOthersThan(index);
@@ -411,8 +411,8 @@ final class LogFetch {
     }
 
     /**
-     * Whether the log can begin after the damaged entry: no peer has it any more, the state covers its whole file, and
-     * its body is not needed.
+     * Returns whether the log can be trimmed past the corrupt entry: no peer has it, the state covers its whole
+     * segment, and its payload is not needed.
      */
     private boolean canLeaveOut() {
         long index = nextIndex();
@@ -425,7 +425,7 @@ final class LogFetch {
                 && wanted.to() <= around.committedIndex();
     }
 
-    /** Makes the log begin after the entry: what is still needed of its file is rewritten, then the file is deleted. */
+    /** Trims the log past the corrupt entry, rewriting the part of its segment that is still needed. */
     private void leaveOut() throws IOException {
         long index = nextIndex();
         long to = wanted.to();
@@ -483,7 +483,7 @@ final class LogFetch {
         });
     }
 
-    /** The others are tried first. */
+    /** Skips this segment for now, so that other segments are repaired first. */
     private void abandonFor(String reason) {
         if (trimmedElsewhere && !prepending) {
             around.unrepairable(new IndexRange(nextIndex(), wanted.to()));
@@ -507,16 +507,16 @@ final class LogFetch {
         later(RETRY_NANOS);
     }
 
-    /** There is no space for it. */
+    /** Aborts the current fetch because the disk is full. */
     void giveUp() {
         if (phase == Phase.IDLE) {
-            later(RETRY_NANOS); // perhaps a file that could not even be begun
+            later(RETRY_NANOS); // Creating the temporary file may have failed.
         } else if (phase != Phase.INSERTING) {
             abandon("disk full");
         }
     }
 
-    /** A snapshot replaces the log, so what is missing has to be found out again. */
+    /** Starts over, because a snapshot has replaced the log. */
     void restart() {
         forget();
         stuck.clear();
@@ -529,7 +529,7 @@ final class LogFetch {
             try {
                 patch.get().close();
             } catch (IOException e) {
-                // Its files are deleted before the next one begins.
+                // The temporary files are deleted before the next patch starts.
                 log.debug("closing a temporary log file failed", e);
             }
         }

@@ -16,7 +16,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 
-/** Reads of committed entries, from memory if they are there, else on the reader pool (D14). */
+/** Reads committed entries from the tail cache, or from the disk on the reader pool (D14). */
 final class LogReads implements LogReader {
 
     private static final int WAITING_READS_MAX = 1024;
@@ -24,7 +24,7 @@ final class LogReads implements LogReader {
     private final TailCache tail;
     private final RaftLog raftLog;
     private final Executor readers;
-    /** Nothing after it is shown: it may still be replaced. */
+    /** The highest readable index. Later entries may still be replaced. */
     private final LongSupplier committedIndex;
 
     private final Runnable damageFound;
@@ -104,7 +104,7 @@ final class LogReads implements LogReader {
         }
     }
 
-    /** The last committed index, which is not below the wanted one. */
+    /** Returns the commit index, and throws if the wanted index is beyond it. */
     private long committedFor(long wanted) {
         long committed = committedIndex.getAsLong();
         if (wanted > committed) {
@@ -113,7 +113,11 @@ final class LogReads implements LogReader {
         return committed;
     }
 
-    /** @param toIndex nothing after it is returned: what lies there on disk may be about to be truncated */
+    /**
+     * Reads entries from the disk on the calling thread.
+     *
+     * @param toIndex the last index to return; later entries on disk may be about to be truncated
+     */
     List<Entry> readFromDisk(long fromIndex, long toIndex, int bytesMax) {
         try {
             List<Entry> read = raftLog.read(fromIndex, bytesMax);

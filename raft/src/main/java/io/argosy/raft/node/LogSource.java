@@ -13,7 +13,7 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Log that this replica gives to others, read from its disk. On the bulk lane. */
+/** Serves log entries from the local disk to peers that repair or backfill. Runs on the bulk transfer thread. */
 final class LogSource {
 
     private static final Logger log = LoggerFactory.getLogger(LogSource.class);
@@ -22,7 +22,11 @@ final class LogSource {
     private final LongSupplier committedIndex;
     private final Runnable damageFound;
 
-    /** @param committedIndex committed, and durable here */
+    /**
+     * Creates the server.
+     *
+     * @param committedIndex supplies the highest index that is committed and locally durable
+     */
     LogSource(RaftLog raftLog, LongSupplier committedIndex, Runnable damageFound) {
         this.raftLog = raftLog;
         this.committedIndex = committedIndex;
@@ -31,7 +35,7 @@ final class LogSource {
 
     Bulk.Answer read(Bulk.ReadLog request) {
         long from = request.fromIndex();
-        // Before the read: what is read may be replaced afterwards, unless it was committed by now.
+        // Get the commit index before reading: an entry that is uncommitted now may be replaced after the read.
         long committed = committedIndex.getAsLong();
         if (from > raftLog.lastIndex()) {
             return new Bulk.Refused(Reason.NEVER_HAD, "the log ends at " + raftLog.lastIndex());

@@ -29,12 +29,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The append lane: makes requests durable in their order, then releases the messages that waited for it. All requests
- * that queued up during one fsync share the next one: that is the group commit. The only lane that writes the store.
- * The queue is bounded by what the core lets be uncommitted or in flight.
+ * The worker that makes write requests durable in order, and then sends the messages that waited for them. All requests
+ * queued during one fsync share the next fsync (group commit). Only this worker writes to the store. Its queue is
+ * bounded by the core's limits on uncommitted and in-flight bytes.
  *
- * <p>A step has two halves, {@link #gather} and {@link #perform}. The simulator lets time pass between them, as much as
- * the disk takes.
+ * <p>A step consists of {@link #gather} and {@link #perform}. The simulator inserts the disk latency between them.
  */
 final class LogWriter implements Lane {
 
@@ -42,7 +41,9 @@ final class LogWriter implements Lane {
 
     private static final long BATCH_BYTES_MAX = 4 << 20;
     private static final long ASYNC_SYNC_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-    /** Sooner once this much is unsynced: a disk that gets the writes of 100 ms at once holds up the next ones. */
+    /**
+     * The unsynced bytes that trigger an early fsync. Flushing 100 ms of writes at once would stall the next writes.
+     */
     private static final long ASYNC_SYNC_BYTES = 4 << 20;
 
     private static final long SPACE_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -60,13 +61,13 @@ final class LogWriter implements Lane {
     private final Events events;
     private final Wake wake;
     private final Queue<Task> queue = new MpscUnboundedArrayQueue<>(256);
-    /** Taken from the queue and not yet done. */
+    /** Tasks that were taken from the queue and are not done yet. */
     private final ArrayDeque<Task> taken = new ArrayDeque<>();
-    /** Gathered, to be performed now. */
+    /** The task that {@link #gather} selected for the next {@link #perform}. */
     private @Nullable Task gathered;
-    /** Writes of the batch under way that are not done yet; the first one again after the disk was full. */
+    /** The remaining writes of the current batch. After a disk-full error, the first one is retried. */
     private final ArrayDeque<DiskAction> writes = new ArrayDeque<>();
-    /** What the batch under way carries. */
+    /** The requests in the current batch. */
     private List<Persist> requests = List.of();
 
     private long batchBytes;
@@ -77,11 +78,11 @@ final class LogWriter implements Lane {
     private final long slowNanos;
 
     private volatile long persistedSequence;
-    /** 0 if no write or fsync runs. Nanos that happen to be 0 are counted as 1. */
+    /** The start time of the running write or fsync, or 0 if there is none. A clock value of 0 is stored as 1. */
     private volatile long ioSinceNanos;
 
     private final AtomicLong writableBytes = new AtomicLong();
-    /** What entries that make room may write beyond that. */
+    /** The additional bytes allowed for entries that free space, beyond {@code writableBytes}. */
     private volatile long overdraftBytes;
 
     private volatile boolean full;
@@ -89,12 +90,12 @@ final class LogWriter implements Lane {
     private volatile boolean stopped;
     private volatile boolean leader;
 
-    /** What the group wants: acknowledge before the sync (D3). */
+    /** Whether the group uses asynchronous flush, which acknowledges before fsync (D3). */
     private volatile boolean async;
-    /** What the store was told. */
+    /** The flush mode last applied to the store. */
     private boolean asyncNow;
 
-    /** Acknowledged before it is durable. */
+    /** The bytes that were acknowledged but not fsynced yet. */
     private long unsyncedBytes;
 
     private long nextSyncNanos;
@@ -102,14 +103,14 @@ final class LogWriter implements Lane {
     private long slowestNanos;
     private long nextSlowLineNanos;
 
-    /** What the loop is told; called on the writer thread. */
+    /** Callbacks to the event loop, invoked on the writer thread. */
     interface Events {
-        /** {@link #persistedSequence} rose. */
+        /** Called when {@link #persistedSequence} has increased. */
         void persisted();
 
         void adopted(Membership membership, CompletableFuture<Void> answer);
 
-        /** The log begins at a higher index than before. */
+        /** Called after the log was trimmed. */
         void trimmed();
     }
 
@@ -121,7 +122,7 @@ final class LogWriter implements Lane {
 
         record Trim(long upToIndex) implements Task {}
 
-        /** Something rare. */
+        /** An infrequent change to the store, such as a repair or a snapshot installation. */
         record Change(DiskAction action, Runnable done) implements Task {}
     }
 
@@ -167,12 +168,12 @@ final class LogWriter implements Lane {
         wake.raise();
     }
 
-    /** From the next look at the disk on; 0 for no limit but the disk. */
+    /** Sets the maximum log size, effective at the next space check; 0 means that only the disk limits it. */
     void limit(long logBytesMax) {
         maxBytes = logBytesMax > 0 ? logBytesMax : Long.MAX_VALUE;
     }
 
-    /** From the next batch on. */
+    /** Enables or disables asynchronous flush, effective from the next batch. */
     void async(boolean wanted) {
         async = wanted;
     }
@@ -192,7 +193,7 @@ final class LogWriter implements Lane {
         wake.raise();
     }
 
-    /** Changes the store between two batches; {@code done} is called on the writer's lane. */
+    /** Runs a change to the store between two batches, and then calls {@code done} on the writer thread. */
     void change(DiskAction action, Runnable done) {
         queue.add(new Task.Change(action, done));
         wake.raise();
@@ -202,18 +203,22 @@ final class LogWriter implements Lane {
         return persistedSequence;
     }
 
-    /** Age of the oldest unfinished write or fsync, 0 if none. */
+    /** Returns the age of the oldest unfinished write or fsync, or 0 if there is none. */
     long oldestPendingNanos(long nowNanos) {
         long since = ioSinceNanos;
         return since == 0 ? 0 : Math.max(0, nowNanos - since);
     }
 
-    /** Why bytes that are proposed now should not enter the log: refused here, they cannot fill the disk later. */
+    /** Returns the reason for rejecting a proposal of this size, or empty if there is enough disk space for it. */
     Optional<String> refusal(long proposedBytes) {
         return refusal(proposedBytes, false);
     }
 
-    /** @param makesRoom as {@link io.argosy.raft.StateMachine#makesRoom} */
+    /**
+     * Like {@link #refusal(long)}, with extra space for commands that free space.
+     *
+     * @param makesRoom the result of {@link io.argosy.raft.StateMachine#makesRoom}
+     */
     Optional<String> refusal(long proposedBytes, boolean makesRoom) {
         if (full) {
             return Optional.of("disk full: the log cannot be written");
@@ -224,18 +229,18 @@ final class LogWriter implements Lane {
                 : Optional.of("disk full: " + Math.max(0, writable) + " bytes may still be written to the log");
     }
 
-    /** There is no room for a whole batch of new entries (R35). */
+    /** Returns whether there is no space for a full batch of new entries (R35). */
     boolean isFull() {
         return refusal(config.limits().batchBytesMax()).isPresent();
     }
 
-    /** Does what is queued, then ends. */
+    /** Stops the writer once all queued tasks are done. */
     void finish() {
         finishing = true;
         wake.raise();
     }
 
-    /** Ends as soon as the current action returns; reports nothing more. */
+    /** Stops the writer as soon as the current action returns, without reporting further completions. */
     void stop() {
         stopped = true;
         wake.raise();
@@ -274,7 +279,7 @@ final class LogWriter implements Lane {
         return finishing || stopped || (!full && !queue.isEmpty());
     }
 
-    /** Takes the work of the next {@link #perform}; false if there is none. */
+    /** Selects the work for the next {@link #perform}. Returns false if there is none. */
     boolean gather() {
         if (writes.isEmpty() && gathered == null) {
             take();
@@ -282,7 +287,7 @@ final class LogWriter implements Lane {
             if (gathered instanceof Task.Write write) {
                 gatherBatch(write);
             } else if (gathered instanceof Task.Trim) {
-                // Later entries may repeat what is about to be deleted: they must be durable first.
+                // Later entries may contain copies of the data to be deleted, so they must be durable first.
                 sync();
             }
             if (gathered instanceof Task.Write || gathered instanceof Task.Adopt) {
@@ -292,7 +297,7 @@ final class LogWriter implements Lane {
         return !writes.isEmpty() || gathered != null;
     }
 
-    /** Returns when to step again. */
+    /** Performs the gathered work, and returns the nanoseconds until the next step. */
     long perform() {
         if (!performWrites()) {
             return stopped ? ENDED : DISK_FULL_RETRY_NANOS;
@@ -321,7 +326,7 @@ final class LogWriter implements Lane {
         }
     }
 
-    /** The request and all writes queued directly after it become durable with one append and one fsync. */
+    /** Combines the request and the writes queued directly after it into one append and one fsync. */
     private void gatherBatch(Task.Write first) {
         requests = new ArrayList<>();
         batchBytes = first.sizeBytes;
@@ -331,8 +336,8 @@ final class LogWriter implements Lane {
             requests.add(next.request);
             batchBytes += next.sizeBytes;
         }
-        // The newest hard state first: term before entries of that term (R5). A vote that is durable earlier than it
-        // would have to be does no harm.
+        // Write the newest hard state first, so that a term is durable before its entries (R5). Persisting a vote
+        // earlier than necessary is harmless.
         Optional<HardState> hardState = Optional.empty();
         for (Persist request : requests) {
             hardState = request.hardState().isPresent() ? request.hardState() : hardState;
@@ -364,7 +369,7 @@ final class LogWriter implements Lane {
     private void batchIsDurable() {
         writableBytes.addAndGet(-batchBytes);
         queuedBytes.addAndGet(-batchBytes);
-        // Before the messages leave: an answer to them may reach the loop at once and must find this done.
+        // Publish the sequence before sending: a response may reach the event loop immediately and must see it.
         persistedSequence = requests.get(requests.size() - 1).sequence();
         for (Persist request : requests) {
             for (Outbound outbound : request.sendAfterDurable()) {
@@ -382,7 +387,7 @@ final class LogWriter implements Lane {
         }
     }
 
-    /** One run of entries in place of all requests: what a later request truncates again is never written. */
+    /** Merges the entries of all requests, omitting those that a later request truncates. */
     private List<Entry> merge(List<Persist> requests) {
         if (requests.size() == 1 && requests.get(0).truncateFrom().isEmpty()) {
             return requests.get(0).entries();
@@ -407,9 +412,9 @@ final class LogWriter implements Lane {
     }
 
     /**
-     * A full disk is no failure: the write waits for space and is repeated; votes go on meanwhile (R35).
+     * Runs the pending writes. A full disk is not fatal: the write is retried later, and voting continues (R35).
      *
-     * @return false if the disk is still full, or this lane was stopped
+     * @return false if the disk is still full or the writer was stopped
      */
     private boolean performWrites() {
         while (!stopped) {
@@ -419,7 +424,7 @@ final class LogWriter implements Lane {
                 return true;
             }
             try {
-                // While the disk is full this is still the same write, and grows old.
+                // A retry on a full disk keeps the original start time, so the write counts as stalled.
                 long begun = full ? ioSinceNanos : ioBegins();
                 write.run();
                 ioEnds(begun);
@@ -440,7 +445,7 @@ final class LogWriter implements Lane {
                     full = true;
                 }
                 if (finishing) {
-                    // What could not be written was not acknowledged.
+                    // Stopping is safe, because the unwritten entries were not acknowledged.
                     stopped = true;
                 } else {
                     releaseVotes();
@@ -461,7 +466,7 @@ final class LogWriter implements Lane {
         }
     }
 
-    /** Votes depend on the hard state only, which has its place on disk: they need not wait for entries. */
+    /** Sends the queued vote responses while the disk is full. They need only the hard state, which is preallocated. */
     private void releaseVotes() {
         List<Task> waiting = new ArrayList<>(taken);
         for (Task task = queue.poll(); task != null; task = queue.poll()) {
@@ -573,7 +578,7 @@ final class LogWriter implements Lane {
         }
     }
 
-    /** After the thread has ended: fails the adoptions that still wait. */
+    /** Fails the pending requests to join a group. Called after the writer thread has stopped. */
     void abandon(Consumer<CompletableFuture<Void>> fail) {
         take();
         if (gathered != null) {

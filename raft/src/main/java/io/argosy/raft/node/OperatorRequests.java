@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Changes of membership and transfers that were begun and are not done yet. Belongs to the loop. */
+/** Tracks the membership changes and leadership transfers in progress. Owned by the event loop. */
 final class OperatorRequests {
 
     private final RaftCore core;
-    /** A new leader is known by then, or a transfer failed without a sign. */
+    /** The time after a transfer by which a new leader must be known; otherwise the result is unknown. */
     private final long transferNanosMax;
 
     private final List<Change> changes = new ArrayList<>();
@@ -48,7 +48,7 @@ final class OperatorRequests {
         }
     }
 
-    /** At the end of each turn. */
+    /** Completes the requests whose outcome is known. Called at the end of each event loop iteration. */
     void review(long nowNanos) {
         if (!changes.isEmpty()) {
             changes.removeIf(this::isDecided);
@@ -58,7 +58,7 @@ final class OperatorRequests {
         }
     }
 
-    /** In the term of the change only its leader can put something else at its index, and it doesn't. */
+    /** Completes the change if its outcome is known. Within its term, no other entry can replace it at its index. */
     private boolean isDecided(Change change) {
         if (core.term() == change.term && core.commitIndex() >= change.index) {
             change.answer.complete(new OperatorResult.Done());
@@ -97,7 +97,7 @@ final class OperatorRequests {
         return true;
     }
 
-    /** These will not be decided any more. */
+    /** Removes and returns the futures of all pending requests, on shutdown. */
     List<CompletableFuture<OperatorResult>> abandon() {
         List<CompletableFuture<OperatorResult>> undecided = new ArrayList<>();
         changes.forEach(change -> undecided.add(change.answer));

@@ -22,8 +22,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * What operators ask for, on any thread. A new replica is adopted before it is added: its store then knows the group
- * and follows its leader. A store that was adopted and never added waits as a stranger and does no harm.
+ * Implements the administrative Raft operations, from any thread. A new replica's store first joins the group, so that
+ * it follows the leader, and is then added to the membership. A store that joined but was never added waits harmlessly
+ * as a non-member.
  */
 final class Operators implements Operations {
 
@@ -55,7 +56,7 @@ final class Operators implements Operations {
         }
         Membership members = now.membership().get();
         if (members.isRetired(id) || members.member(id).isPresent()) {
-            // Refused before the store at the address is touched. The core knows the reason; the UUID is no store's.
+            // Let the core reject the request, without contacting the new store. The UUID is a placeholder.
             return change(new MembershipChange.AddLearner(members.member(id).orElse(new Member(id, new UUID(0, 0)))));
         }
         try {

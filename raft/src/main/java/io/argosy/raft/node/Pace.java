@@ -2,7 +2,7 @@ package io.argosy.raft.node;
 
 import java.util.concurrent.TimeUnit;
 
-/** Spreads bytes over time: at most a given number per second, and idle time is not made up for. */
+/** Limits a transfer to a number of bytes per second. Idle time does not accumulate credit for a burst. */
 final class Pace {
 
     private final long bytesPerSecond;
@@ -16,14 +16,14 @@ final class Pace {
         this.bytesPerSecond = bytesPerSecond;
     }
 
-    /** When bytes that were just moved let the next ones go. */
+    /** Records transferred bytes, which delays the next transfer accordingly. */
     void moved(long bytes, long nowNanos) {
         long from = used && freeNanos - nowNanos > 0 ? freeNanos : nowNanos;
         used = true;
         freeNanos = from + (long) ((double) bytes / bytesPerSecond * TimeUnit.SECONDS.toNanos(1));
     }
 
-    /** Nanos to wait before the next bytes, 0 if none. */
+    /** Returns the nanoseconds to wait before the next transfer, or 0. */
     long waitNanos(long nowNanos) {
         return used ? Math.max(0, freeNanos - nowNanos) : 0;
     }

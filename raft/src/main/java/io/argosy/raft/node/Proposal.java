@@ -4,7 +4,7 @@ import io.argosy.raft.ProposeResult;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
-/** One proposal on its way: from the caller to the loop, which gives it a place in the log, to the applier. */
+/** A proposal in flight. It passes from the caller to the event loop, which assigns its index, and to the applier. */
 final class Proposal implements Input {
 
     final ByteBuffer payload;
@@ -12,7 +12,7 @@ final class Proposal implements Input {
     final Consumer<ProposeResult> listener;
     final int sizeBytes;
 
-    // Set by the loop before the applier sees the proposal.
+    // Set by the event loop before the applier sees the proposal.
     long index;
     long term;
 

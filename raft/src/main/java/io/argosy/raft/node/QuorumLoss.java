@@ -26,13 +26,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Recovery of a group that lost the majority of its voters for good (docs/internals/raft-rules.md, 12). Offline, on the data
- * folders of the replicas that are left, each locked while this is open. It gives up what Raft promises: what only the
- * dead replicas had is lost, whether or not it was acknowledged.
+ * Forcibly recovers a group that has permanently lost the majority of its voters (docs/internals/raft-rules.md, section
+ * 12). It works offline on the data directories of the surviving replicas, and locks them while open. Entries stored
+ * only on the failed replicas are lost, even if they were acknowledged.
  *
- * <p>The most advanced survivor gets a new membership without the dead, as the first entry of a new term. All survivors
- * given get that term and a recovery epoch above all others: replicas of an older epoch are refused from then on, and
- * so are their claims at the name servers. Interrupted, it is repeated as a whole.
+ * <p>The most up-to-date survivor gets a membership without the failed replicas, as the first entry of a new term. All
+ * given survivors get that term and a new, higher recovery epoch. Peers and name servers then reject replicas of an
+ * older epoch. An interrupted recovery must be repeated from the start.
  */
 public final class QuorumLoss implements AutoCloseable {
 
@@ -41,11 +41,12 @@ public final class QuorumLoss implements AutoCloseable {
     private record Opened(LocalStore store, Survivor survivor) {}
 
     /**
-     * What one data folder holds.
+     * The state found in the data directory of a surviving replica.
      *
-     * @param appliedIndex durable in its state: known to be committed
-     * @param membership in force at the end of its log
-     * @param mayHaveLostMore its log was longer: it votes for no candidate whose log ends where this one does
+     * @param appliedIndex the index that is durable in its state, and therefore known to be committed
+     * @param membership the membership in effect at the end of its log
+     * @param mayHaveLostMore whether its log was once longer, so that it would not vote for a candidate with the same
+     *     log
      */
     public record Survivor(
             Path folder,
@@ -62,29 +63,31 @@ public final class QuorumLoss implements AutoCloseable {
             Membership membership,
             boolean mayHaveLostMore) {}
 
-    /** Whether and how the group can be recovered. */
+    /** A recovery plan, or the reason why the group cannot be recovered. */
     public sealed interface Judged {
 
         record Refused(String reason) implements Judged {}
 
         /**
-         * @param source the survivor whose log the group goes on with
-         * @param membership the one that is written
+         * The changes that the recovery will write.
+         *
+         * @param source the survivor whose log the group continues with
+         * @param membership the new membership
          */
         record Plan(Survivor source, Membership membership, long term, long recoveryEpoch) implements Judged {}
     }
 
-    /** Tells what the state in a data folder has applied, 0 if it has none. */
+    /** Reads the applied index of the state in a data directory, or 0 if there is no state. */
     public interface AppliedIndexes {
         long of(Path folder) throws IOException;
     }
 
     /**
-     * Opens the folders and recovers their logs as a start of the replica would.
+     * Opens the data directories and recovers their logs as a normal startup would.
      *
-     * @throws Disk.StoreLockedException if a process uses one of the folders
-     * @throws io.argosy.raft.storage.DamagedStoreException if a replica could not start on one
-     * @throws IllegalArgumentException if a folder holds no replica of a group
+     * @throws Disk.StoreLockedException if a process is using one of the directories
+     * @throws io.argosy.raft.storage.DamagedStoreException if a directory is too corrupt for a replica to start
+     * @throws IllegalArgumentException if a directory does not belong to a member of a group
      */
     public static QuorumLoss open(Disk disk, List<Path> folders, RaftConfig.Storage storage, AppliedIndexes applied)
             throws IOException {
@@ -137,16 +140,16 @@ public final class QuorumLoss implements AutoCloseable {
                 !restored.hardState().reached().equals(LogEnd.NONE));
     }
 
-    /** In the order in which the folders were given. */
+    /** Returns the survivors, in the order in which their directories were given. */
     public List<Survivor> survivors() {
         return opened.stream().map(Opened::survivor).toList();
     }
 
     /**
-     * Changes nothing.
+     * Plans the recovery without changing anything.
      *
-     * @param dead all other members of the group, none forgotten: they are out for good
-     * @param wanted the survivor to go on with, empty for the most advanced one
+     * @param dead all other members of the group, which will be removed permanently
+     * @param wanted the survivor whose log to continue with, or empty for the most up-to-date one
      */
     public Judged judge(Set<ReplicaId> dead, Optional<ReplicaId> wanted) {
         List<Survivor> survivors = survivors();
@@ -220,7 +223,7 @@ public final class QuorumLoss implements AutoCloseable {
         List<Member> learners =
                 before.learners().stream().filter(l -> alive.contains(l.id())).toList();
         if (left.isEmpty()) {
-            // A learner that is all that is left is more than nothing.
+            // Only learners survive, so promote the source to a voter.
             left = List.of(before.member(source.id).orElseThrow());
             learners = learners.stream().filter(l -> !l.id().equals(source.id)).toList();
         }
@@ -238,9 +241,9 @@ public final class QuorumLoss implements AutoCloseable {
                 source, new Membership(before.groupUuid(), left, learners, retired, before.flush()), term, epoch);
     }
 
-    /** Carries it out; durable on return. */
+    /** Executes the plan. The changes are durable on return. */
     public void execute(Judged.Plan plan) throws IOException {
-        // Terms first: from then on no survivor can have another leader in the new term.
+        // Write the term and vote first, so that no survivor can elect another leader in the new term.
         HardState state = new HardState(plan.term(), Optional.of(plan.source().id()));
         for (Opened each : opened) {
             each.store.saveHardState(state);

@@ -36,8 +36,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One replica in production form: a {@link Replica} whose lanes have a thread each, the loop, the log writer, the
- * applier and the bulk lane, with a pool of readers beside them.
+ * The production {@link RaftNode}. It runs a {@link Replica} with one thread each for the event loop, the log writer,
+ * the applier and bulk transfers, plus a pool of reader threads.
  */
 public final class RaftServer implements RaftNode {
 
@@ -64,15 +64,15 @@ public final class RaftServer implements RaftNode {
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile boolean killed;
 
-    /** {@link #close} gave up waiting for a thread. That thread may now find its state machine closed. */
+    /** Whether {@link #close} timed out waiting for a thread, which may then find its state machine closed. */
     private volatile boolean abandoned;
 
     /**
-     * Opens the data folder and starts a replica on it, with its peers over gRPC: what a server process does.
+     * Opens the data directory and starts a replica that communicates with its peers over gRPC.
      *
-     * @param secureRandom for nonces and sessions
-     * @throws Disk.StoreLockedException if another replica uses the folder
-     * @throws io.argosy.raft.storage.DamagedStoreException if the replica must not start
+     * @param secureRandom the source of nonces and session IDs
+     * @throws Disk.StoreLockedException if another replica is using the directory
+     * @throws io.argosy.raft.storage.DamagedStoreException if the store is too corrupt to start
      */
     public static RaftServer open(
             RaftConfig config,
@@ -96,10 +96,10 @@ public final class RaftServer implements RaftNode {
     }
 
     /**
-     * Starts a replica on an open store. Takes over store and transport: closing the node closes them.
+     * Starts a replica on an open store. Closing the node closes the store and the transport.
      *
-     * @param disk the one that the store lies on
-     * @param transport not yet started
+     * @param disk the disk that contains the store
+     * @param transport a transport that is not started yet
      */
     public static RaftServer start(
             RaftConfig config,
@@ -171,7 +171,9 @@ public final class RaftServer implements RaftNode {
         thread.start();
     }
 
-    /** Evidence is written before the process ends; a disk that hangs must not keep a broken replica alive. */
+    /**
+     * Starts a watchdog that halts the process if writing the diagnostic bundle hangs, for example on a stalled disk.
+     */
     private void boundTheLastWords(Throwable cause) {
         Thread thread = Thread.currentThread();
         Thread bound = thread("last-words", () -> {
@@ -251,8 +253,8 @@ public final class RaftServer implements RaftNode {
     }
 
     /**
-     * Makes durable what the log holds; returns once it is. Only a group that flushes asynchronously has anything to
-     * do: its state must not become durable before its log (D3). Any thread but the replica's own.
+     * Blocks until the log is fsynced. This matters only with asynchronous flush, where the state must not become
+     * durable before the log (D3). Must not be called from the replica's own threads.
      */
     public void syncLog() {
         if (!closed.get()) {
@@ -261,24 +263,24 @@ public final class RaftServer implements RaftNode {
     }
 
     /**
-     * For so long the replica says that another one should lead, whatever its priority; zero ends that. It goes on
-     * voting, and leads if no other one can.
+     * Makes this replica avoid leadership for the given time, regardless of its priority; zero cancels that. It still
+     * votes, and becomes the leader if no other replica can.
      */
     public void drain(Duration time) {
         replica.drain(time.toNanos());
     }
 
-    /** What is left of that time. */
+    /** Returns the remaining time of {@link #drain}. */
     public Duration drained() {
         return Duration.ofNanos(replica.drainedNanos(surroundings.nanoClock().getAsLong()));
     }
 
-    /** Changes {@link RaftConfig.Storage#maxBytes()}, within a second. */
+    /** Changes {@link RaftConfig.Storage#maxBytes()}. The change takes effect within a second. */
     public void limitLog(long maxBytes) {
         replica.writer().limit(maxBytes);
     }
 
-    /** To its peers the replica is gone as after a crash. {@link #close} then frees what it holds. */
+    /** Stops the replica abruptly, so that its peers see a crash. {@link #close} then frees its resources. */
     public void kill() {
         killed = true;
         replica.kill();
@@ -290,7 +292,7 @@ public final class RaftServer implements RaftNode {
         close(JOIN_MILLIS);
     }
 
-    /** Waits at most so long for the state machine. */
+    /** Closes the replica, waiting at most the given time for the state machine. */
     void close(long applierMillis) {
         if (!closed.compareAndSet(false, true)) {
             return;
@@ -327,8 +329,8 @@ public final class RaftServer implements RaftNode {
     }
 
     /**
-     * Before a planned stop: hands leadership to the fittest voter, if this replica has it and there is one. Returns
-     * when the other leads, or when it is clear that it won't.
+     * Transfers leadership to the best eligible voter before a planned stop, if this replica is the leader. Returns
+     * when the transfer has succeeded or failed.
      */
     public void handOver() {
         if (!replica.status().leading() || replica.status().peers().isEmpty()) {

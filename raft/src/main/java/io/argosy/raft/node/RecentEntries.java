@@ -3,9 +3,8 @@ package io.argosy.raft.node;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Which entries came lately. What followers and readers at the end of the log want is younger than a second; older
- * entries in memory would only survive one young collection after the other, each of which copies them. Belongs to the
- * loop.
+ * Determines which cached entries are old enough to evict. Followers and tailing consumers need only entries younger
+ * than a second, and older entries would be copied by every young garbage collection. Owned by the event loop.
  */
 final class RecentEntries {
 
@@ -19,7 +18,7 @@ final class RecentEntries {
         this.markNanos = nowNanos;
     }
 
-    /** The newest index that was there one to two spans ago, 0 if none was. */
+    /** Returns the last index as of one to two intervals ago, or 0 if there was none. */
     long oldUpTo(long lastIndex, long nowNanos) {
         if (nowNanos - markNanos >= SPAN_NANOS) {
             oldIndex = markIndex;

@@ -62,15 +62,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One replica without threads: what it does in one turn, and the lanes beside it. A turn drains everything that waits
- * in the inbox into the {@link RaftCore}, takes the effects once, and hands them to the log writer, the transport and
- * the applier. Those report back through counters that only rise, so that no completion can be lost or queue up.
+ * A replica's event loop and its workers, without any threads. Each iteration feeds the queued inputs to the
+ * {@link RaftCore}, takes the effects once, and passes them to the log writer, the transport and the applier. The
+ * workers report progress through increasing counters, so completions cannot be lost or pile up.
  *
- * <p>{@link RaftServer} runs it on threads; the simulator steps it, {@link #writer} and {@link #applier} on virtual
- * time.
+ * <p>{@link RaftServer} runs the replica on threads. The simulator steps it, the {@link #writer} and the
+ * {@link #applier} in virtual time.
  *
- * <p>Inbox bounds: proposals and messages by count and bytes; beyond them a proposal is refused as busy and a message
- * is dropped, which Raft bears. Everything else is rare.
+ * <p>The inbox limits proposals and messages by count and size. Beyond those limits, a proposal is rejected as busy and
+ * a message is dropped, which Raft tolerates. All other inputs are rare.
  */
 final class Replica implements Lane {
 
@@ -114,7 +114,7 @@ final class Replica implements Lane {
     private final AtomicLong inboxMessageBytes = new AtomicLong();
     private final long inboxMessageBytesMax;
 
-    // The loop's own.
+    // State owned by the event loop.
     private final Map<Long, CompletableFuture<Long>> waitingReads = new HashMap<>();
     private final InputRing inputs = new InputRing();
     private final Evidence evidence;
@@ -124,14 +124,14 @@ final class Replica implements Lane {
     private long nextTickNanos;
     private boolean leaving;
     private boolean flushDiffers;
-    /** Last entry that this replica may have acknowledged and no longer has. */
+    /** The last entry that this replica may have acknowledged and no longer has. */
     private LogEnd reached;
 
-    /** Nothing is applied until a snapshot has replaced the state. */
+    /** Whether the state is lost, so that nothing is applied until a snapshot has replaced it. */
     private volatile boolean stateLost;
-    /** A snapshot that waits for something to be durable. */
+    /** A fetched snapshot whose installation waits for a hard state write. */
     private Optional<SnapshotManifest> undecided = Optional.empty();
-    /** The log on disk is trimmed further than the core knows. */
+    /** Whether the log on disk is trimmed further than the core knows. */
     private boolean trimAhead;
 
     private volatile View view;
@@ -145,7 +145,7 @@ final class Replica implements Lane {
     private final AtomicBoolean failed = new AtomicBoolean();
     private final AtomicLong trimmedTo = new AtomicLong();
 
-    /** What the loop shows to other threads. */
+    /** An immutable copy of the core's state, which the event loop publishes for other threads. */
     private record View(
             Role role,
             long term,
@@ -157,15 +157,17 @@ final class Replica implements Lane {
             List<RaftStatus.PeerStatus> peers) {}
 
     /**
-     * The lanes' surroundings: tell the threads that step them when there is work.
+     * The wakeup signals of the workers, and the reader pool.
      *
-     * @param readers run reads of the disk; may refuse
+     * @param readers the executor for disk reads, which may reject tasks
      */
     record Lanes(Wake loop, Wake writer, Wake applier, Wake bulk, Executor readers) {}
 
     /**
-     * @param disk the one that the store lies on
-     * @param transport not yet started
+     * Restores the replica from its store.
+     *
+     * @param disk the disk that contains the store
+     * @param transport a transport that is not started yet
      */
     Replica(
             RaftConfig config,
@@ -187,7 +189,7 @@ final class Replica implements Lane {
         RaftConfig.Timing timing = config.timing();
         RaftConfig.Limits limits = config.limits();
         this.tickNanos = timing.tick().toNanos();
-        // Far from what the core takes for a pause of its own.
+        // Stay well below the gap that the core would treat as a process pause.
         this.restNanosMax =
                 Math.min(2 * timing.heartbeat().toNanos(), timing.electionMin().toNanos() / 4);
         this.electionMinNanos = timing.electionMin().toNanos();
@@ -215,8 +217,8 @@ final class Replica implements Lane {
                         limits.batchBytesMax(),
                         limits.windowBytes(),
                         limits.uncommittedBytesMax(),
-                        // The same entries as in the tail cache, which answers reads of entries that the core no longer
-                        // keeps.
+                        // The core's cache can be small, because the tail cache has the same entries and serves older
+                        // reads.
                         Math.min(limits.tailCacheBytes(), limits.windowBytes())),
                 restored,
                 surroundings.random(),
@@ -269,7 +271,7 @@ final class Replica implements Lane {
         }
     }
 
-    /** From where on the log is whole (D2). */
+    /** Reports to the core the index from which the local log has no trimmed or corrupt entries (D2). */
     private void tellWhatIsHeld() {
         long completeFrom = store.log().firstIndex();
         for (RaftStatus.Damage damage : store.log().damage()) {
@@ -290,7 +292,7 @@ final class Replica implements Lane {
                 .toList();
     }
 
-    /** What the fetching of missing log needs from here. */
+    /** Gives the {@link LogFetch} access to this replica. */
     private final class Missing implements LogFetch.Surroundings {
         @Override
         public List<ReplicaId> peers() {
@@ -341,7 +343,7 @@ final class Replica implements Lane {
         }
     }
 
-    /** The process ended in the middle of taking over a snapshot: its log begins after it already. */
+    /** Completes a snapshot installation that a crash interrupted. The store has already adjusted the log. */
     private void finishInstallation() throws IOException {
         if (store.publishedSnapshot().isPresent()) {
             stateMachine.restore(store.snapshotFolder());
@@ -352,7 +354,7 @@ final class Replica implements Lane {
         }
     }
 
-    /** Opens up to the peers; from now on the lanes may be stepped. */
+    /** Starts the transport. The workers may be stepped after this call. */
     void begin() {
         transport.start(new Peers());
         bulk.checkLog();
@@ -373,7 +375,7 @@ final class Replica implements Lane {
         }
     }
 
-    /** Owned by the thread that steps the loop. */
+    /** Returns the core, which only the thread that runs the event loop may use. */
     RaftCore core() {
         return core;
     }
@@ -428,7 +430,7 @@ final class Replica implements Lane {
         drainedUntilNanos = OptionalLong.of(surroundings.nanoClock().getAsLong() + forNanos);
     }
 
-    /** For so much longer it says that another one should lead; 0 if it does not. */
+    /** Returns the remaining time for which this replica avoids leadership, or 0. */
     long drainedNanos(long nowNanos) {
         return Math.max(0, drainedUntilNanos.orElse(nowNanos) - nowNanos);
     }
@@ -488,19 +490,19 @@ final class Replica implements Lane {
         return reads;
     }
 
-    /** For new entries: the writer finds none, or the state machine's owner keeps what is left (R35). */
+    /** Returns whether there is no space for new entries, in the log or according to the application (R35). */
     private boolean hasNoRoom() {
         return writer.isFull() || refusing || !stateMachine.hasRoom();
     }
 
-    /** The log lacks bodies that the state may still ask for (D2). */
+    /** Returns whether the log lacks older entries that the state still refers to (D2). */
     private boolean isHollow() {
         return membership.isPresent() && store.log().firstIndex() > Math.max(1, stateMachine.neededFromIndex());
     }
 
     /**
-     * Never above what the state machine holds durably: that is the snapshot which replaces what is dropped (D11). Nor
-     * above a snapshot that a peer reads, because it needs what follows next.
+     * Trims the log, but never beyond the durable state, which replaces the trimmed entries (D11), or beyond a snapshot
+     * that a peer is reading, because that peer needs the following entries.
      */
     void trim(long upToIndex) {
         long bounded = Math.min(upToIndex, droppableIndex());
@@ -522,7 +524,7 @@ final class Replica implements Lane {
         }
     }
 
-    /** Readings of the disk may have found something. */
+    /** Notifies the event loop that a disk read may have found corruption. */
     void damageFound() {
         tell(new Input.DamageFound());
     }
@@ -623,7 +625,7 @@ final class Replica implements Lane {
         return !inbox.isEmpty() || writer.persistedSequence() != persistedSequence || failed.get();
     }
 
-    /** One turn. */
+    /** Runs one iteration of the event loop. */
     @Override
     public long step() {
         if (leaving || failed.get()) {
@@ -635,8 +637,7 @@ final class Replica implements Lane {
         takeCompletions(now);
         int taken = 0;
         for (Input input = inbox.poll(); input != null; input = inbox.poll()) {
-            // A peer's answer may arrive before the completion of our own write: so completions are taken before each
-            // input.
+            // Take completions before each input, because a peer's response may arrive before our own write completion.
             takeCompletions(now);
             inputs.input(input, now);
             step(input, now);
@@ -665,7 +666,7 @@ final class Replica implements Lane {
                 : Math.max(0, nextTickNanos - surroundings.nanoClock().getAsLong());
     }
 
-    /** Ticks that would only check whether anything is due may be left out; their other work can wait that long. */
+    /** Returns how long ticks may be skipped because no timer is due. */
     @Override
     public long restNanos() {
         return Math.min(core.restNanos(), restNanosMax);
@@ -686,7 +687,7 @@ final class Replica implements Lane {
             undecided.ifPresent(this::decideOn);
         }
         long applied = applier.appliedIndex();
-        // While a snapshot is installed, the applier is ahead of what the core knows of.
+        // During a snapshot installation, the applier is ahead of the core.
         if (applied != appliedIndex && !core.installing()) {
             appliedIndex = applied;
             inputs.applied(applied, now);
@@ -761,7 +762,7 @@ final class Replica implements Lane {
             followLog();
         } else if (input instanceof Input.DamageFound) {
             if (!store.log().damage().isEmpty()) {
-                // Each place has a line of its own already, from the log that found it.
+                // The log has already logged each corrupt range separately.
                 log.error(
                         "entries are corrupt on this disk: they are not served, and this replica cannot be the"
                                 + " leader until it has fetched them from other replicas; no action is needed replica={} places={}",
@@ -784,7 +785,8 @@ final class Replica implements Lane {
         } else if (input instanceof Input.SnapshotComplete complete) {
             decideOn(complete.manifest());
         } else if (input instanceof Input.StateRestored restored) {
-            // A turn after the core took no more entries: what it had accepted before is earlier in the queue.
+            // The core stopped accepting entries in an earlier iteration, so its writes are ahead of this task in the
+            // queue.
             SnapshotManifest manifest = restored.manifest();
             writer.change(
                     () -> {
@@ -812,7 +814,7 @@ final class Replica implements Lane {
         }
     }
 
-    /** The log may be trimmed up to a state that the core does not know of yet: then the core is told later. */
+    /** Reports a trim to the core, or defers it if the log is trimmed beyond the applied index that the core knows. */
     private void followTrim() {
         long first = store.log().firstIndex();
         trimAhead = core.installing() || first > appliedIndex + 1;
@@ -822,8 +824,8 @@ final class Replica implements Lane {
     }
 
     /**
-     * The damage first: whatever is repaired meanwhile still counts as damaged, and so its terms and memberships are
-     * known.
+     * Reports corruption and repairs to the core. The lost ranges are read first, so an entry repaired concurrently
+     * still counts as lost until its term and membership are known.
      */
     private void followLog() {
         List<LostRange> lost = damagedRanges();
@@ -832,7 +834,10 @@ final class Replica implements Lane {
         tellWhatIsHeld();
     }
 
-    /** A damaged entry that is already applied does not stop the state, but a later one in the same file may. */
+    /**
+     * Requests a snapshot if an unrepairable entry blocks the applier. A corrupt entry that is already applied does not
+     * block it, but a later one in the same segment may.
+     */
     private void needSnapshotPast(IndexRange entries) {
         long appliedHere = applier.appliedIndex();
         OptionalLong blocking = store.log().damage().stream()
@@ -893,9 +898,9 @@ final class Replica implements Lane {
                 config.self());
     }
 
-    /** Order is safety, see {@link Effects}. */
+    /** Executes the core's effects. Safety depends on the order; see {@link Effects}. */
     private void perform(Effects effects) {
-        // Before the writes of this turn: an entry that ends asynchronous flushes is synced itself.
+        // Switch the flush mode first, so that the entry that ends asynchronous flush is itself fsynced.
         effects.membership().ifPresent(config -> followFlush(config.membership()));
         if (effects.persist().isPresent()) {
             Persist persist = effects.persist().get();
@@ -962,7 +967,7 @@ final class Replica implements Lane {
         }
     }
 
-    /** Any thread but the lanes'; returns when the log is synced, or this replica stops. */
+    /** Blocks until the log is fsynced or this replica stops. Must not be called from a worker thread. */
     void syncLog() {
         if (membership.filter(Membership::isAsync).isEmpty()) {
             return;
@@ -972,7 +977,7 @@ final class Replica implements Lane {
         try {
             while (!synced.await(SYNC_LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
                 if (failed.get() || closing) {
-                    return; // closing the store syncs it
+                    return; // Closing the store fsyncs the log.
                 }
             }
         } catch (InterruptedException e) {
@@ -1022,10 +1027,7 @@ final class Replica implements Lane {
         stateMachine.roleChanged(change);
     }
 
-    /**
-     * Entries that the core no longer keeps are mostly still in the tail cache; else the reader pool gets it from the
-     * disk.
-     */
+    /** Reads entries for a follower from the tail cache, or from the disk on the reader pool. */
     private void serve(Effects.LogRead read) {
         long durable = core.durableIndex();
         List<Entry> run = tail.run(read.fromIndex(), core.lastIndex(), read.bytesMax(), Integer.MAX_VALUE);
@@ -1068,17 +1070,17 @@ final class Replica implements Lane {
         return new NotLeaderException("replica " + config.self() + " is not the leader of group " + config.groupName());
     }
 
-    // ------------------------------------------------------------------------------------------------- the end
+    // -------------------------------------------------------------------------------------------------- shutdown
 
     /**
-     * Answers inputs that the loop will not step any more: called by the loop as it ends, and by threads that bring
-     * inputs after that.
+     * Fails the inputs that the stopped event loop will not process. Called by the loop when it ends, and by any thread
+     * that queues an input afterwards.
      */
     private void drainAfterEnd() {
         List<Input> late = new ArrayList<>();
         List<CompletableFuture<Long>> openReads;
         List<CompletableFuture<OperatorResult>> openRequests;
-        // The inbox allows one reader, and the loop, its reader, has ended. No answer is given under the lock (R58).
+        // The lock is needed because the inbox allows only one consumer. Callbacks run outside it (R58).
         synchronized (this) {
             for (Input input = inbox.poll(); input != null; input = inbox.poll()) {
                 late.add(input);
@@ -1098,7 +1100,7 @@ final class Replica implements Lane {
         } else if (input instanceof Input.Read read) {
             read.answer().completeExceptionally(notLeading());
         } else if (input instanceof Input.Adopted adopted) {
-            // Durable, if not yet in effect.
+            // The adoption is durable, although it has not taken effect yet.
             adopted.answer().complete(null);
         } else if (input instanceof Input.Change change) {
             change.answer().complete(new OperatorResult.NotLeader(Optional.empty()));
@@ -1110,9 +1112,9 @@ final class Replica implements Lane {
     }
 
     /**
-     * A lane threw: the replica stops, loudly. Returns false if it had stopped already.
+     * Stops the replica after a worker has thrown. Returns false if it had already stopped.
      *
-     * @param lane name of the lane
+     * @param lane the name of the worker
      */
     boolean fail(String lane, Throwable cause) {
         boolean first = failed.compareAndSet(false, true);
@@ -1128,7 +1130,7 @@ final class Replica implements Lane {
 
     private void stop(String lane, Throwable cause) {
         boolean disk = cause instanceof DiskFailure || cause instanceof IOException;
-        // A disk that failed is not written to any more (R30), and its failure says it all.
+        // No diagnostic bundle after a disk failure, because a failed disk is not written to again (R30).
         String bundle = disk ? "none" : bundle(lane, cause);
         failure = Optional.of(lane + ": " + cause + (disk ? "" : "; evidence: " + bundle));
         log.error(
@@ -1140,11 +1142,11 @@ final class Replica implements Lane {
                 cause);
         followNobody();
         surroundings.failure().failed(disk ? FailureHook.DISK_FAILED : FailureHook.BROKEN, cause);
-        // Reached in tests only: a process has ended by now.
+        // Reached only in tests. In production, the failure hook has halted the process.
         stopLanes();
     }
 
-    /** As after a failure, but without a word: what is not written by now is lost. Any thread. */
+    /** Stops the replica like a crash, without logging. Unwritten data is lost. May be called from any thread. */
     void kill() {
         if (failed.compareAndSet(false, true)) {
             followNobody();
@@ -1176,7 +1178,7 @@ final class Replica implements Lane {
         String state;
         String lines;
         try {
-            // Not the loop's thread, perhaps: what another lane reads here may be torn, and is worth having.
+            // This may run outside the event loop thread. The values may be inconsistent, but are still useful.
             state = "status " + status() + "\ncore " + core.describe() + "\nwriter persistedSequence="
                     + writer.persistedSequence() + " oldestPendingNanos=" + writer.oldestPendingNanos(now)
                     + "\napplier targetIndex=" + applier.targetIndex() + " appliedIndex=" + applier.appliedIndex()
@@ -1191,13 +1193,13 @@ final class Replica implements Lane {
                 .orElse("none");
     }
 
-    /** Gives up leadership, then the loop ends; then {@link #writer} and {@link #applier} can be finished. */
+    /** Steps down and stops the event loop. The {@link #writer} and {@link #applier} can be finished afterwards. */
     void leave() {
         closing = true;
         tell(new Input.Close());
     }
 
-    /** After all lanes have ended: answers what will not be decided any more. */
+    /** Fails all pending requests. Called after all workers have stopped. */
     void abandon() {
         applier.abandon(notLeading());
         writer.abandon(answer -> answer.completeExceptionally(new IllegalStateException("closed")));

@@ -17,18 +17,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads everything that lies at rest, again and again, at a low rate: what rots is found and repaired from the other
- * replicas before they rot as well (docs/internals/raft-rules.md, 9). On the bulk lane, one stretch per step; what is rewritten
- * goes through the writer.
+ * Periodically rereads all stored data at a low rate, so that corruption is found and repaired while other replicas
+ * still have intact copies (docs/internals/raft-rules.md, section 9). Runs on the bulk transfer thread, one chunk per
+ * step. Rewrites go through the log writer.
  *
- * <p>It reads through the page cache: what the operating system still holds in memory is compared there.
+ * <p>Reads use the page cache, so cached data is verified in memory rather than on disk.
  */
 final class Scrub {
 
     private static final Logger log = LoggerFactory.getLogger(Scrub.class);
 
     private static final int STRETCH_BYTES = 1 << 20;
-    /** Slower than this is of no use: a small log is done sooner, then there is rest. */
+    /** The minimum read rate. A small log is finished early, and the scrubber then idles until the next pass. */
     private static final long BYTES_PER_SECOND_MIN = 256 << 10;
 
     private static final int SHOWN_MAX = 100;
@@ -51,11 +51,11 @@ final class Scrub {
     private long totalBytes;
     private long damaged;
     private long repaired;
-    /** Damaged entries that are counted and not yet whole again. */
+    /** The corrupt ranges that are already counted and not repaired yet. */
     private List<Damage> counted = List.of();
-    /** Files of the log that lost a spare copy of something, likewise. */
+    /** The segments with a corrupt redundant header or trailer that are already counted and not repaired yet. */
     private List<String> worn = List.of();
-    /** Damaged files of the state: name, and what is wrong. */
+    /** The corrupt state files, as a map from file name to problem. */
     private final Map<String, String> stateDamage = new TreeMap<>();
 
     private volatile ScrubStatus status = ScrubStatus.NONE;
@@ -63,12 +63,16 @@ final class Scrub {
     private enum Phase {
         RESTING,
         LOG,
-        /** The writer looks at the small files. */
+        /** The log writer is verifying the metadata files. */
         SMALL_FILES,
         STATE
     }
 
-    /** @param change runs the first on the writer's lane, then the second on this one */
+    /**
+     * Creates an idle scrubber.
+     *
+     * @param change runs its first argument on the log writer thread, and then its second on the bulk transfer thread
+     */
     Scrub(
             ReplicaStore store,
             StateMachine stateMachine,
@@ -84,15 +88,15 @@ final class Scrub {
         this.beginsNanos = nowNanos;
     }
 
-    /** Any thread. */
+    /** Returns the latest status. May be called from any thread. */
     ScrubStatus status() {
         return status;
     }
 
-    /** On request of an operator: begins again, at this rate; 0 for the configured one. */
+    /** Restarts the scrub on an operator's request, at the given rate or at the configured rate if it is 0. */
     void begin(long bytesPerSecond, long nowNanos) throws IOException {
         if (phase == Phase.SMALL_FILES) {
-            return; // in a moment it is done
+            return; // The current pass is almost done.
         }
         end(nowNanos);
         start(bytesPerSecond > 0 ? bytesPerSecond : config.bytesPerSecond(), nowNanos);
@@ -116,11 +120,11 @@ final class Scrub {
         return Math.min(config.bytesPerSecond(), Math.max(BYTES_PER_SECOND_MIN, bytes / seconds + 1));
     }
 
-    /** Returns the nanos until the next step. */
+    /** Performs the pending work, and returns the nanoseconds until the next step. */
     long step(long nowNanos) throws IOException {
         if (phase == Phase.RESTING) {
             if (count()) {
-                damageFound.run(); // a read may have met the damage without reporting it
+                damageFound.run(); // A read may have found the corruption without reporting it.
             }
             if (config.interval().isZero()) {
                 return Long.MAX_VALUE;
@@ -128,7 +132,7 @@ final class Scrub {
             if (beginsNanos - nowNanos > 0) {
                 return beginsNanos - nowNanos;
             }
-            // What happened to the disk while the process was away is unknown: the first reading is soon over.
+            // The first pass runs at full rate, because the disk may have been corrupted while the process was down.
             start(finished == 0 ? config.bytesPerSecond() : rate(), nowNanos);
         }
         long waitNanos = pace.waitNanos(nowNanos);
@@ -206,14 +210,14 @@ final class Scrub {
         }
     }
 
-    /** The lane ends. */
+    /** Releases the open files on shutdown. */
     void stop() throws IOException {
         if (check.isPresent()) {
             check.get().close();
         }
     }
 
-    /** A snapshot replaced log and state. */
+    /** Ends the current pass, because a snapshot has replaced the log and the state. */
     void restart(long nowNanos) throws IOException {
         repaired += stateDamage.size();
         stateDamage.clear();
@@ -223,7 +227,7 @@ final class Scrub {
     }
 
     /**
-     * Counts new damage and repairs, also those that were found by a read. True if there is more damage than before.
+     * Counts new corruption and repairs, including corruption found by reads. Returns whether there is new corruption.
      */
     private boolean count() {
         List<Damage> now = store.log().damage();

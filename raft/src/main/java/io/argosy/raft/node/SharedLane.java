@@ -5,17 +5,17 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Steps a lane on a thread of its own. While that one sleeps, the thread that brings work takes the turn: this saves a
- * change of threads, which costs more than the turn. What comes in a burst is left to the own thread, which takes it
- * together.
+ * Runs a worker on a dedicated thread, but while that thread sleeps, a thread that submits work runs the step itself.
+ * This avoids a thread hand-off, which costs more than the step. Bursts are left to the dedicated thread, which batches
+ * them.
  *
- * <p>One turn at a time; each sees what those before it did. No thread waits for the turn: the one that has it looks
- * for work once more after giving it back, so that nothing that came meanwhile is left. A turn may begin wherever work
- * is brought, so bring none while holding a lock that a turn may need.
+ * <p>Only one step runs at a time, and it sees the results of all earlier steps. No thread waits for another's step:
+ * the running thread checks for new work after finishing, so none is missed. Because a step may run on any submitting
+ * thread, callers must not hold a lock that a step may need.
  */
 final class SharedLane implements Lane, Lane.Wake {
 
-    /** Work that follows a turn so closely is left to the own thread: until it is awake more comes, for one turn. */
+    /** Work that arrives this soon after a step is left to the dedicated thread, so that more can accumulate. */
     private static final long BURST_NANOS = 50_000;
 
     private final Signal signal;
@@ -24,16 +24,18 @@ final class SharedLane implements Lane, Lane.Wake {
     private final AtomicBoolean taken = new AtomicBoolean(true);
     private volatile @Nullable Lane lane;
     private volatile @Nullable Throwable failure;
-    /** The last turn left something to do that {@link #hasWork} of the lane may not know of. */
+    /** Whether the last step left work that the worker's {@link #hasWork} may not report. */
     private volatile boolean unfinished;
-    /** When the last turn ended; read and written by the thread that has the turn. */
+    /** The time at which the last step ended. Accessed only by the thread that runs a step. */
     private long lastTurnNanos;
-    /** When the own thread wakes by itself. */
+    /** The time at which the dedicated thread wakes up without a signal. */
     private volatile long alarmNanos;
 
     /**
-     * @param signal of the own thread
-     * @param tickNanos how much later than it should the own thread may wake
+     * Creates a runner without a worker.
+     *
+     * @param signal wakes the dedicated thread
+     * @param tickNanos how late the dedicated thread may wake up
      */
     SharedLane(Signal signal, LongSupplier nanoClock, long tickNanos) {
         this.signal = signal;
@@ -42,7 +44,7 @@ final class SharedLane implements Lane, Lane.Wake {
         this.lastTurnNanos = nanoClock.getAsLong() - BURST_NANOS;
     }
 
-    /** Which lane it is; before the own thread starts. Until then work is only left here. */
+    /** Sets the worker. Must be called before the dedicated thread starts; until then, work only accumulates. */
     void share(Lane shared) {
         lane = shared;
         taken.set(false);
@@ -63,7 +65,7 @@ final class SharedLane implements Lane, Lane.Wake {
         try {
             waitNanos = turn(shared);
         } catch (RuntimeException | Error e) {
-            // The turn stays taken, so that no thread goes on with a broken lane; the own thread then throws the
+            // Leave 'taken' set, so that no thread runs the failed worker again. The dedicated thread rethrows the
             // failure.
             failure = e;
             signal.raise();
@@ -76,7 +78,7 @@ final class SharedLane implements Lane, Lane.Wake {
         }
     }
 
-    /** On the own thread. */
+    /** Runs a step on the dedicated thread. */
     @Override
     public long step() {
         Lane shared = lane;

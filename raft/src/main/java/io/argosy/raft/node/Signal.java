@@ -6,8 +6,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wakes one thread that waits for work. Raising it costs a system call only while that thread is parked, so that a
- * busy thread is never interrupted to be told of work that it will see anyway.
+ * Wakes a worker thread that is waiting for work. Raising the signal costs a system call only if the thread is parked,
+ * because a busy thread finds new work by itself.
  */
 final class Signal implements Lane.Wake {
 
@@ -15,7 +15,7 @@ final class Signal implements Lane.Wake {
 
     @Override
     public void raise() {
-        // The work must be visible before the waiter is looked at: either we see it waiting or it sees the work.
+        // Publish the work before reading the waiter: either this thread sees the waiter, or the waiter sees the work.
         VarHandle.fullFence();
         Thread parked = waiter;
         if (parked != null) {
@@ -24,13 +24,13 @@ final class Signal implements Lane.Wake {
         }
     }
 
-    /** The thread sleeps, or is about to. To be asked after the work was made visible. */
+    /** Returns whether the worker thread is parked or about to park. Must be called after publishing the work. */
     boolean isAwaited() {
         VarHandle.fullFence();
         return waiter != null;
     }
 
-    /** Body of a thread that does nothing but this lane, to its end. The lane raises this very signal. */
+    /** Runs the worker on the calling thread until it ends. The worker must be woken through this signal. */
     void run(Lane lane) {
         BooleanSupplier hasWork = lane::hasWork;
         for (long waitNanos = lane.step(); waitNanos != Lane.ENDED; waitNanos = lane.step()) {
@@ -40,7 +40,7 @@ final class Signal implements Lane.Wake {
         }
     }
 
-    /** Returns when there is work, at the latest after the time, and sometimes earlier for no reason. */
+    /** Parks until there is work or the timeout expires. May return spuriously. */
     private void await(BooleanSupplier hasWork, long nanos) {
         waiter = Thread.currentThread();
         VarHandle.fullFence();

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches a snapshot, part by part. A part that is lost or fails its checksum is asked for again; nothing counts before
- * all of it was read back and compared with the manifest. Then the core decides whether it is still wanted. On the bulk
- * lane.
+ * Downloads a snapshot from the leader in chunks, retrying any chunk that is lost or fails its checksum. The complete
+ * snapshot is read back and verified against its manifest, and the core then decides whether to install it. Runs on the
+ * bulk transfer thread.
  */
 final class SnapshotFetch {
 
@@ -26,7 +26,7 @@ final class SnapshotFetch {
 
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** After this long without progress the attempt ends; the leader offers again. */
+    /** The time without progress after which the download is aborted. The leader then offers the snapshot again. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private final ReplicaStore store;
@@ -48,11 +48,15 @@ final class SnapshotFetch {
         IDLE,
         OPENING,
         RECEIVING,
-        /** It is the core's, then the applier's and the writer's turn. */
+        /** The download is complete, and the core, the applier and the log writer are installing the snapshot. */
         HANDED_OVER
     }
 
-    /** @param complete told of a snapshot that is whole; answers by {@link #publish} or {@link #discard} */
+    /**
+     * Creates an idle fetcher.
+     *
+     * @param complete receives each verified snapshot, and must later trigger {@link #publish} or {@link #discard}
+     */
     SnapshotFetch(ReplicaStore store, BulkCalls calls, Pace pace, Consumer<SnapshotManifest> complete) {
         this.store = store;
         this.calls = calls;
@@ -60,12 +64,12 @@ final class SnapshotFetch {
         this.complete = complete;
     }
 
-    /** Any thread. */
+    /** Returns the progress of the current download. May be called from any thread. */
     Optional<Catchup> progress() {
         return progress;
     }
 
-    /** From this leader, unless it is being fetched from there already. */
+    /** Starts a download from this leader, unless one is already in progress. */
     void begin(ReplicaId leader, long nowNanos) {
         if (phase == Phase.HANDED_OVER
                 || (phase != Phase.IDLE && source.filter(leader::equals).isPresent())) {
@@ -79,7 +83,7 @@ final class SnapshotFetch {
         progressNanos = nowNanos;
     }
 
-    /** Returns the nanos until the next step. */
+    /** Performs the pending work, and returns the nanoseconds until the next step. */
     long step(long nowNanos) throws IOException {
         if (phase != Phase.OPENING && phase != Phase.RECEIVING) {
             return Long.MAX_VALUE;
@@ -114,7 +118,7 @@ final class SnapshotFetch {
         waiting = true;
         calls.ask(source.orElseThrow(), request, answer -> {
             if (asked != attempt) {
-                return; // the fetch was begun again meanwhile
+                return; // Stale response: the download was restarted.
             }
             waiting = false;
             if (answer.isEmpty()) {
@@ -178,24 +182,25 @@ final class SnapshotFetch {
                 receiving.manifest().sizeBytes()));
     }
 
-    /** The core wants it: from now on a crash leads to its installation. */
+    /** Publishes the snapshot for installation. After a crash, the next startup completes the installation. */
     void publish(boolean keepsLog) throws IOException {
         IncomingSnapshot whole = incoming.orElseThrow();
         whole.close();
         try {
             whole.publish(keepsLog);
         } catch (DiskFullException e) {
-            // The core takes no more entries until it is installed: the next start begins before all this.
+            // Fatal, because the core accepts no entries until the installation. A restart returns to the previous
+            // state.
             throw new IOException("no space to publish a snapshot", e);
         }
     }
 
-    /** It is installed, and its files are gone. */
+    /** Resets the fetcher after the snapshot was installed and its files were deleted. */
     void installed() {
         end();
     }
 
-    /** It is of no use. */
+    /** Deletes the downloaded files and resets the fetcher. */
     void discard() throws IOException {
         if (incoming.isPresent()) {
             incoming.get().close();
@@ -204,7 +209,7 @@ final class SnapshotFetch {
         end();
     }
 
-    /** There is no space for it; the leader offers another. */
+    /** Aborts the download because the disk is full. The leader offers a snapshot again later. */
     void giveUp() throws IOException {
         if (phase == Phase.OPENING || phase == Phase.RECEIVING) {
             discard();

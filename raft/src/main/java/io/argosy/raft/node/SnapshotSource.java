@@ -12,17 +12,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The snapshot that this replica gives to others: taken when a peer asks, kept while it is read, and a while longer, so
- * that its reader finds the log that follows it. On the bulk lane.
+ * Serves snapshots to peers. A snapshot is taken on request and kept for a while after its last read, so that the peer
+ * can still get the entries that follow it. Runs on the bulk transfer thread.
  */
 final class SnapshotSource {
 
     private static final Logger log = LoggerFactory.getLogger(SnapshotSource.class);
 
-    /** It is dropped after this long without use; also the time in which its reader must begin to follow the log. */
+    /** The idle time after which the snapshot is deleted. The peer must resume log replication within this time. */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** Older ones are not given to new readers. */
+    /** The maximum age of a snapshot that is reused for a new request. */
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(60);
 
     private static final long NOTHING_PINNED = Long.MAX_VALUE;
@@ -41,7 +41,8 @@ final class SnapshotSource {
     }
 
     /**
-     * The log must not be trimmed above it: a snapshot is being read, and what follows it is needed next. Any thread.
+     * Returns the highest index that may be trimmed, because a snapshot's reader needs the entries after it. May be
+     * called from any thread.
      */
     long pinnedIndex() {
         return pinnedIndex;
@@ -51,7 +52,7 @@ final class SnapshotSource {
         if (current.isEmpty() || nowNanos - takenNanos > FRESH_NANOS) {
             drop();
             if (!store.log().damage().isEmpty()) {
-                // An entry that is lost may have changed the membership, which the snapshot must name (R25).
+                // A lost entry may have changed the membership, which the snapshot must contain (R25).
                 return new Bulk.Refused(
                         Bulk.Reason.LATER,
                         "the log of this replica is corrupt: a replica with an intact log must be the leader");
@@ -71,15 +72,13 @@ final class SnapshotSource {
         return new Bulk.Snapshot(id, current.orElseThrow().manifest().encode());
     }
 
-    /**
-     * Returns false if there is no state to give: the peer may ask for the state of a store that was replaced since.
-     */
+    /** Takes a snapshot. Returns false if nothing is applied yet, for example because this store was just replaced. */
     private boolean take(long nowNanos) throws IOException {
-        // Before the state is written: the term of its index must still be known afterwards.
+        // Prevent trimming first, because the term at the snapshot's index must still be known afterwards.
         pinnedIndex = store.log().firstIndex();
         long index = stateMachine.snapshot(store.checkpointFolder());
         if (index == 0) {
-            store.checkpointFolder(); // deletes what was written
+            store.checkpointFolder(); // Deletes the files that were written.
             return false;
         }
         OutgoingSnapshot taken = store.offerSnapshot(index);
@@ -112,7 +111,7 @@ final class SnapshotSource {
         }
     }
 
-    /** Returns the nanos until there may be something to drop. */
+    /** Deletes an idle snapshot, and returns the nanoseconds until the next check. */
     long step(long nowNanos) {
         if (current.isPresent() && nowNanos - usedNanos > IDLE_NANOS) {
             drop();
@@ -126,7 +125,7 @@ final class SnapshotSource {
             try {
                 current.get().close();
             } catch (IOException e) {
-                // The next start deletes what is left.
+                // The next startup deletes the remaining files.
                 log.warn("cannot delete a snapshot", e);
             }
             current = Optional.empty();

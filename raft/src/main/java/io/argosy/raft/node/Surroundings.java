@@ -10,14 +10,14 @@ import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 
 /**
- * What a node takes from outside besides disk and network.
+ * A node's injected dependencies other than the disk and the network.
  *
- * @param nanoClock monotonic
- * @param random for election timeouts; used in turns of the loop only
- * @param uuids names for new groups
- * @param threads makes the node's threads, which then get their names
- * @param failure called when the replica cannot go on
- * @param clock for the names of evidence; no decision depends on it
+ * @param nanoClock a monotonic clock
+ * @param random randomizes election timeouts; used only in the event loop
+ * @param uuids generates the UUIDs of new groups
+ * @param threads creates the node's threads, which the node then names
+ * @param failure called after a fatal error
+ * @param clock the wall clock that names diagnostic bundles; no Raft decision depends on it
  */
 public record Surroundings(
         LongSupplier nanoClock,
@@ -27,7 +27,7 @@ public record Surroundings(
         FailureHook failure,
         InstantSource clock) {
 
-    /** With a clock that counts from 1970 on as the monotonic one does. */
+    /** Uses a wall clock that treats the monotonic clock as the time since 1970. */
     public Surroundings(
             LongSupplier nanoClock,
             RandomGenerator random,
@@ -37,7 +37,7 @@ public record Surroundings(
         this(nanoClock, random, uuids, threads, failure, () -> Instant.EPOCH.plusNanos(nanoClock.getAsLong()));
     }
 
-    /** Those of a server process. */
+    /** Returns the production dependencies: system clocks, real threads, and halting the process on a fatal error. */
     public static Surroundings ofProcess() {
         return new Surroundings(
                 System::nanoTime,

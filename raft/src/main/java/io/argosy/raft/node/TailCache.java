@@ -8,8 +8,8 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest entries in memory: a ring of slots, each holding the entry of an index, or an outdated one. The loop
- * thread writes; any thread reads without a lock, and finds an entry by looking whether its slot holds that index.
+ * A ring buffer of the newest log entries. Only the event loop writes to it. Any thread can read without a lock, by
+ * checking that the slot contains the requested index.
  */
 final class TailCache {
 
@@ -26,9 +26,10 @@ final class TailCache {
     }
 
     /**
-     * Adds entries that replace everything from the first one's index on; drops the oldest beyond the bound.
+     * Adds entries, replacing any at or after the first one's index, and evicts the oldest entries above the size
+     * limit.
      *
-     * @param evictableIndex entries after it stay: they can't be read from the disk yet
+     * @param evictableIndex the highest index that may be evicted; later entries are not on disk yet
      */
     void add(List<Entry> entries, long evictableIndex) {
         if (entries.isEmpty()) {
@@ -54,7 +55,7 @@ final class TailCache {
         }
     }
 
-    /** Drops what is up to the index, which must be readable from the disk. */
+    /** Evicts the entries up to the index, which must be readable from the disk. */
     void dropUpTo(long index) {
         while (firstIndex <= index && firstIndex < nextIndex) {
             dropFirst();
@@ -72,7 +73,7 @@ final class TailCache {
         }
     }
 
-    /** The log starts again after the index. */
+    /** Empties the cache, because the log restarts after the index. */
     void restartBehind(long index) {
         clear(index + 1);
     }
@@ -100,9 +101,9 @@ final class TailCache {
     }
 
     /**
-     * Entries from the index on while they are here, at least one if that is, up to the bounds.
+     * Returns consecutive cached entries up to the limits. The first entry is included even if it exceeds them.
      *
-     * @return empty if the first one is not here
+     * @return the entries, or an empty list if the first one is not cached
      */
     List<Entry> run(long fromIndex, long toIndex, long runBytesMax, int countMax) {
         Optional<Entry> first = get(fromIndex);

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/** A small file that is replaced as a whole: write aside, force, rename, sync the folder (R4). */
+/** Replaces a small file atomically: writes a temporary file, fsyncs it, renames it, and fsyncs the directory (R4). */
 final class AtomicFile {
 
     static final String ASIDE = ".tmp";

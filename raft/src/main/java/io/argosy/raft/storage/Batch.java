@@ -4,17 +4,17 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * Head of one record in a segment; the trailer repeats what is needed to find and name the record if the head is
- * damaged. Layout in {@code package-info}.
+ * The header of one record in a segment. A record contains a batch of entries or a truncation. Its trailer repeats
+ * enough to locate and identify the record if the header is corrupt. The layout is in {@code package-info}.
  *
- * @param bodyBytes between head and trailer
- * @param count entries in the body
- * @param firstIndex of the entries; or the index from which on everything before is dropped, {@link Kind#TRUNCATE}
- * @param prevChain {@code crc} of the record before
- * @param unsyncedBytes directly before this record that were not known to be durable when it was written
- * @param headersCrc of the heads of all entries
- * @param cuts truncations in this segment so far, this record included
- * @param crc of this head, seeded with epoch and position; the next record's {@code prevChain}
+ * @param bodyBytes the size between the header and the trailer
+ * @param count the number of entries in the body
+ * @param firstIndex the index of the first entry, or for {@link Kind#TRUNCATE} the first index that is removed
+ * @param prevChain the {@code crc} of the previous record
+ * @param unsyncedBytes the bytes directly before this record that were not known to be durable when it was written
+ * @param headersCrc the checksum of all entry headers
+ * @param cuts the truncations in this segment so far, including this record
+ * @param crc the checksum of this header, seeded with the epoch and position; the next record's {@code prevChain}
  */
 record Batch(
         Kind kind,
@@ -40,15 +40,15 @@ record Batch(
         }
     }
 
-    /** Both magics are negative, the first field of an entry never is: a reader always knows what it looks at. */
+    /** Both magic numbers are negative, unlike the first field of an entry, so a reader can always tell them apart. */
     static final int HEAD_MAGIC = 0xA7B01D01;
 
     static final int TRAILER_MAGIC = 0xA7B0E502;
     static final int HEAD_BYTES = 60;
     static final int TRAILER_BYTES = 32;
     /**
-     * Records start at multiples of this. A torn write may turn a whole sector to garbage, and must not take the end of
-     * the record before with it, which was durable and perhaps acknowledged.
+     * The alignment of records. A torn write may destroy a whole sector, so a record must not share a sector with the
+     * previous record, which may be durable and acknowledged.
      */
     static final int SECTOR_BYTES = 512;
 
@@ -57,7 +57,7 @@ record Batch(
     private static final byte VERSION = 1;
     private static final int FLAG_CONFIG = 1;
 
-    /** From this record's start to the next one's. */
+    /** Returns the size of the record including padding. */
     int recordBytes() {
         return padded(OVERHEAD_BYTES + bodyBytes);
     }
@@ -74,16 +74,16 @@ record Batch(
         return HEAD_BYTES + bodyBytes;
     }
 
-    /** Highest index of the log once this record counts. */
+    /** Returns the last index of the log after this record. */
     long lastIndex() {
         return kind == Kind.TRUNCATE ? firstIndex - 1 : firstIndex + count - 1;
     }
 
     /**
-     * Truncations in a segment. Entries of indexes from the lowest on may be there twice, so a reader that does not see
-     * all truncations must not trust them.
+     * A summary of the truncations in a segment. Entries from the lowest truncated index on may be stored twice, so a
+     * reader that has not seen all truncations must not trust them.
      *
-     * @param count -1 if unknown
+     * @param count the number of truncations, or -1 if it is unknown
      */
     record Cuts(int count, long lowestIndex) {
         static final Cuts NONE = new Cuts(0, Long.MAX_VALUE);
@@ -103,7 +103,7 @@ record Batch(
         }
     }
 
-    /** Writes the head; returns its checksum. */
+    /** Writes the header and returns its checksum. */
     int encode(ByteBuffer target, int at, Checksums checksums, long epoch, long position) {
         target.putInt(at, HEAD_MAGIC)
                 .put(at + 4, VERSION)
@@ -165,7 +165,7 @@ record Batch(
                 in.getInt(at + HEAD_BYTES - 4)));
     }
 
-    /** What the last bytes of a record say about it; {@code headCrc} is the chain value. */
+    /** The trailer at the end of a record. {@code headCrc} is the checksum to which the next record chains. */
     record Trailer(int unpaddedBytes, long lastIndex, long term, int headCrc) {
 
         int recordBytes() {

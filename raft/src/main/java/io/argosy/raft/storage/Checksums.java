@@ -3,13 +3,13 @@ package io.argosy.raft.storage;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
-/** CRC-32C as this package uses it. One instance per thread. */
+/** Computes the CRC-32C checksums of the storage files. Instances are not thread-safe. */
 final class Checksums {
 
     private final CRC32C crc = new CRC32C();
     private final ByteBuffer seed = ByteBuffer.allocate(16);
 
-    /** CRC-32C of a range of the buffer, whose position and limit stay. */
+    /** Returns the CRC-32C of a range of the buffer, without changing its position or limit. */
     static int of(ByteBuffer bytes, int from, int length) {
         CRC32C crc = new CRC32C();
         crc.update(bytes.duplicate().limit(from + length).position(from));
@@ -17,8 +17,9 @@ final class Checksums {
     }
 
     /**
-     * CRC-32C over epoch, position and a range of the buffer. The seed ties a record to its place: the same bytes
-     * elsewhere, in an older life of the file or inside a message body, fail. Moves position and limit back.
+     * Returns the CRC-32C of the segment epoch, the file position and a range of the buffer. The seed binds a record to
+     * its location, so the same bytes fail the check at another position, in a reused file, or inside a message body.
+     * Restores the buffer's position and limit.
      */
     int seeded(long epoch, long position, ByteBuffer bytes, int from, int length) {
         crc.reset();

@@ -11,35 +11,38 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Reads of a file that go past the page cache where it does not hold the file. For a reader in order the kernel reads
- * ahead, up to megabytes at a time: a sync of the log then has to wait, and other pages are evicted
+ * Reads uncached parts of a file with direct I/O. Otherwise the kernel would read ahead by megabytes for a sequential
+ * reader, which delays log fsyncs and evicts other pages
  * ({@code docs/adr/0008-old-messages-are-read-past-the-page-cache.md}).
  *
- * <p>It is decided for parts of a file. One that lies in memory is read from there. One that was read once over has
- * more than one reader: the next ones go through the page cache, and leave it there for others.
+ * <p>The decision is made per 16 MiB region. A cached region is read from the page cache. A region that is read more
+ * than once has several readers, so further reads use the page cache and populate it.
  */
 final class ColdReads implements Disk.Source, Closeable {
 
     static final long PART_BYTES = 16 << 20;
 
-    /** The part once over, and a quarter more: pieces that one reader reads in turn overlap. */
+    /**
+     * The bytes read directly before a region counts as reread. The extra quarter allows for one reader's overlapping
+     * reads.
+     */
     private static final long COLD_BYTES = PART_BYTES + PART_BYTES / 4;
 
-    /** Smaller reads are not worth a look, though the kernel reads ahead of them as well if they go on in order. */
+    /** Smaller reads are not worth the page cache check, although sequential ones also trigger readahead. */
     static final int READ_BYTES_MIN = 32 << 10;
 
-    /** Reads past the page cache begin and end at a multiple of this; larger blocks of a file system are refused. */
+    /** The alignment of direct reads. File systems with larger blocks fall back to the page cache. */
     private static final int BLOCK_BYTES = 4096;
 
     private static final Path THREAD_IO = Path.of("/proc/thread-self/io");
     private static final String FROM_DISKS = "read_bytes:";
 
-    /** Tells whether the page at a position of the file lies in memory. */
+    /** Checks whether the page at a file position is in the page cache. */
     interface Residence {
         boolean holds(long position) throws IOException;
     }
 
-    /** Room for one read of up to {@code bytes}, one for each thread. */
+    /** Returns a thread-local aligned buffer for direct reads of up to {@code bytes}. */
     static ThreadLocal<ByteBuffer> rooms(int bytes) {
         return ThreadLocal.withInitial(
                 () -> ByteBuffer.allocateDirect(bytes + 3 * BLOCK_BYTES).alignedSlice(BLOCK_BYTES));
@@ -49,7 +52,7 @@ final class ColdReads implements Disk.Source, Closeable {
     private final Residence pageCache;
     private final Optional<ReadChannel> direct;
 
-    /** By part: bytes to read past the page cache, or if below 0, through it, before it is looked at again. */
+    /** Per region, the bytes to read before deciding again: positive for direct I/O, negative for the page cache. */
     private final Map<Long, Long> budgets = new HashMap<>();
 
     ColdReads(Path file, ThreadLocal<ByteBuffer> rooms, Residence pageCache) throws IOException {
@@ -59,8 +62,8 @@ final class ColdReads implements Disk.Source, Closeable {
     }
 
     /**
-     * Empty if the system or the file system has no such reads. Also if the file was deleted while it is read, or there
-     * are no descriptors left: the page cache serves as well.
+     * Opens the file for direct reads. Returns empty, so that the page cache is used, if direct I/O is unsupported, the
+     * file was deleted, or no file descriptor is available.
      */
     private static Optional<ReadChannel> pastPageCache(Path file, ByteBuffer block) throws IOException {
         if (DirectIo.OPTION.isEmpty()) {
@@ -82,8 +85,8 @@ final class ColdReads implements Disk.Source, Closeable {
     }
 
     /**
-     * Reads a byte and looks whether it came from a disk: nothing is read ahead of one that stands alone. What is
-     * beyond the end of the file does not lie in memory.
+     * Returns a probe that reads one byte and checks whether that caused disk I/O. A single isolated read triggers no
+     * readahead. Positions beyond the end of the file count as uncached.
      */
     static Residence pageCacheOf(ReadChannel file) {
         return position -> {
@@ -92,7 +95,9 @@ final class ColdReads implements Disk.Source, Closeable {
         };
     }
 
-    /** Of this thread so far. Always 0 where the system does not tell: everything passes for lying in memory then. */
+    /**
+     * Returns the bytes that this thread has read from disks. Always 0 if unavailable, so everything counts as cached.
+     */
     private static long bytesFromDisks() throws IOException {
         if (!Files.isReadable(THREAD_IO)) {
             return 0;
@@ -105,8 +110,8 @@ final class ColdReads implements Disk.Source, Closeable {
     }
 
     /**
-     * Whether the next read is to go past the page cache; counts it. A lock, because readers share the budgets; a look
-     * at the disk under it is one for all of them.
+     * Returns whether this read should use direct I/O, and charges it to the region's budget. Synchronized because
+     * readers share the budgets, and one probe serves all of them.
      */
     synchronized boolean takes(long position, int bytes) throws IOException {
         if (direct.isEmpty()) {
@@ -115,7 +120,7 @@ final class ColdReads implements Disk.Source, Closeable {
         long part = position / PART_BYTES;
         long budget = budgets.getOrDefault(part, 0L);
         if (budget == 0) {
-            // The last byte: what the kernel read ahead of the part before does not reach it.
+            // Probe the region's last byte, which readahead from the previous region does not reach.
             budget = pageCache.holds((part + 1) * PART_BYTES - 1) ? -PART_BYTES : COLD_BYTES;
         }
         if (budget < 0) {

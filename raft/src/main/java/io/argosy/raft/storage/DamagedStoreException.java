@@ -3,8 +3,8 @@ package io.argosy.raft.storage;
 import java.io.IOException;
 
 /**
- * The store cannot be opened without guessing: its hard state or identity is unreadable (R3), or files are missing
- * that must be there. The replica must not start; an operator restores the folder or replaces the replica.
+ * Thrown when the store cannot be opened safely, because its hard state or identity is unreadable (R3) or required
+ * files are missing. The replica must not start. An operator must restore the directory or replace the replica.
  */
 public final class DamagedStoreException extends IOException {
     private static final long serialVersionUID = 1L;

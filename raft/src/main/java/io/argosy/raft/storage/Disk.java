@@ -10,23 +10,23 @@ import java.util.OptionalInt;
 import java.util.UUID;
 
 /**
- * The disk as the log needs it, so that a simulator can break it. Paths are absolute. Nothing is durable but what
- * {@link DiskFile#force} and {@link #syncFolder} made so: a created, renamed or deleted name survives a crash only
- * after its folder was synced.
+ * The file system operations that the log needs, as an interface so that the simulator can inject faults. Paths are
+ * absolute. Data is durable only after {@link DiskFile#force}. A file creation, rename or deletion is durable only
+ * after {@link #syncFolder}.
  */
 public interface Disk {
 
     void createFolders(Path folder) throws IOException;
 
-    /** Names of the files in the folder, sorted; empty if it doesn't exist. */
+    /** Returns the sorted file names in the directory, or an empty list if it does not exist. */
     List<String> list(Path folder) throws IOException;
 
     boolean exists(Path file) throws IOException;
 
-    /** Opens for reading and writing; creates the file if asked to, and fails if it is not there otherwise. */
+    /** Opens a file for reading and writing. Fails if it does not exist, unless {@code create} is set. */
     DiskFile open(Path file, boolean create) throws IOException;
 
-    /** Atomic; replaces the target. */
+    /** Renames a file atomically, replacing the target. */
     void rename(Path from, Path to) throws IOException;
 
     void delete(Path file) throws IOException;
@@ -34,28 +34,30 @@ public interface Disk {
     void syncFolder(Path folder) throws IOException;
 
     /**
-     * Locks the folder exclusively for this process until closed.
+     * Locks the directory exclusively until the result is closed.
      *
-     * @throws StoreLockedException if another process or store holds it
+     * @throws StoreLockedException if another process or store holds the lock
      */
     Closeable lock(Path folder) throws IOException;
 
-    /** Bytes that can still be written to the file system that holds the folder. */
+    /** Returns the free space of the file system that contains the directory. */
     long usableBytes(Path folder) throws IOException;
 
     /**
-     * A name for the time since the machine started: as long as it is the same, what was written and not synced is
-     * still there. Empty if the system has none.
+     * Returns the machine's boot ID, or empty if the system has none. Unsynced writes survive while it is unchanged.
      */
     Optional<UUID> bootId() throws IOException;
 
-    /** Bytes by their position. */
+    /** A source of bytes that supports reads at any position. */
     interface Source {
 
-        /** Reads at most {@code target.remaining()} bytes at the position; -1 at the end of the file. */
+        /**
+         * Reads up to {@code target.remaining()} bytes at the position. Returns the count, or -1 at the end of the
+         * file.
+         */
         int read(ByteBuffer target, long position) throws IOException;
 
-        /** Fills the buffer from the position on as far as the file reaches; returns the number of bytes read. */
+        /** Reads until the buffer is full or the file ends, and returns the number of bytes read. */
         default int readFully(ByteBuffer target, long position) throws IOException {
             int start = target.position();
             for (int count = 0; target.hasRemaining() && count >= 0; ) {
@@ -65,12 +67,12 @@ public interface Disk {
         }
     }
 
-    /** One open file. One thread writes; reads may come from any thread. */
+    /** An open file. One thread writes, and any thread may read. */
     interface DiskFile extends Source, Closeable {
 
         long sizeBytes() throws IOException;
 
-        /** As {@link #read}, for what few will want again soon: it need not stay in memory. */
+        /** Like {@link #read}, for data that is unlikely to be read again soon and need not be cached. */
         default int readOnce(ByteBuffer target, long position) throws IOException {
             return read(target, position);
         }
@@ -96,7 +98,7 @@ public interface Disk {
             write(new ByteBuffer[] {blocks}, 1, position);
         }
 
-        /** Makes everything written before durable, size included. A failure is final: never retried (R30). */
+        /** Fsyncs all previous writes and the file size. A failure is fatal and must never be retried (R30). */
         void force() throws IOException;
 
         void truncate(long sizeBytes) throws IOException;
@@ -105,7 +107,7 @@ public interface Disk {
         void close() throws IOException;
     }
 
-    /** Another process uses the folder. */
+    /** Thrown when another process is using the data directory. */
     final class StoreLockedException extends IOException {
         private static final long serialVersionUID = 1L;
 

@@ -3,8 +3,8 @@ package io.argosy.raft.storage;
 import java.io.IOException;
 
 /**
- * No space left on the file system, or the quota is used up. Nothing was written as far as the log is concerned: the
- * same call may be repeated once there is space (R35). Every other IOException of a write is final.
+ * Thrown when the file system or the quota is full. The log is unchanged, and the call may be retried once there is
+ * space (R35). Any other IOException from a write is fatal.
  */
 public final class DiskFullException extends IOException {
     private static final long serialVersionUID = 1L;

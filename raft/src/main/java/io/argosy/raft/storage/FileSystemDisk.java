@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The operating system's file system. No memory mapping: an I/O error must arrive as an exception (R31). */
+/** A {@link Disk} on the real file system. It uses no memory mapping, so I/O errors surface as exceptions (R31). */
 public final class FileSystemDisk implements Disk {
 
     private static final Logger log = LoggerFactory.getLogger(FileSystemDisk.class);
@@ -34,8 +34,7 @@ public final class FileSystemDisk implements Disk {
     static final int DIRECT_BYTES_MIN = 128 << 10;
 
     /**
-     * Largest single read into a heap buffer, and past the page cache: each thread that does so keeps a direct buffer
-     * of that size.
+     * The maximum size of one heap-buffer or direct I/O read. Each reading thread keeps a direct buffer of this size.
      */
     private static final int READ_BYTES_MAX = 1 << 20;
 
@@ -66,10 +65,10 @@ public final class FileSystemDisk implements Disk {
     }
 
     /**
-     * Whether an operation failed because the disk is full, or a quota used up; for files that are not reached through
-     * a {@link Disk}.
+     * Returns whether an operation failed because the disk or quota is full. For files not accessed through a
+     * {@link Disk}.
      *
-     * @param folder where it failed
+     * @param folder the directory in which the operation failed
      */
     public static boolean isFull(IOException failure, Path folder) {
         return ROOM.isMissing(failure, folder);
@@ -97,7 +96,7 @@ public final class FileSystemDisk implements Disk {
         }
     }
 
-    /** Names are UTF-8. Where the system's language has ASCII alone, Java puts replacements for all other letters. */
+    /** Returns the file name decoded as UTF-8. In an ASCII locale, Java would replace all non-ASCII characters. */
     private static String name(Path file) {
         String name = String.valueOf(file.getFileName());
         if (name.indexOf(REPLACEMENT) < 0) {
@@ -157,7 +156,7 @@ public final class FileSystemDisk implements Disk {
                 return channel;
             }
         } catch (OverlappingFileLockException e) {
-            // The same process holds it: said below in the same words.
+            // This process already holds the lock. Report it below in the same way.
         } catch (IOException e) {
             channel.close();
             throw new IOException("cannot lock " + file, e);
@@ -175,13 +174,13 @@ public final class FileSystemDisk implements Disk {
         try {
             return Optional.of(UUID.fromString(Files.readString(BOOT_ID).strip()));
         } catch (IllegalArgumentException e) {
-            return Optional.empty(); // not Linux as we know it
+            return Optional.empty(); // The boot ID is not in the expected Linux format.
         }
     }
 
     @Override
     public long usableBytes(Path folder) throws IOException {
-        // Not by its FileStore: to find that one means reading the table of all mounts, which may not name it.
+        // Avoid FileStore: looking it up reads the whole mount table, which may not list this file system.
         long bytes = folder.toFile().getUsableSpace();
         if (bytes == 0 && !Files.exists(folder)) {
             throw new NoSuchFileException(folder.toString());
@@ -196,8 +195,8 @@ public final class FileSystemDisk implements Disk {
     }
 
     /**
-     * Writes go through one channel, reads through others: an interrupt closes the channel that a thread is using, and
-     * an interrupted reader must not take the writer's channel with it.
+     * An open file with separate channels for writes and reads. An interrupt closes the channel that a thread is using,
+     * and an interrupted reader must not close the writer's channel.
      */
     private final class ChannelFile implements DiskFile {
 
@@ -207,14 +206,14 @@ public final class FileSystemDisk implements Disk {
         private Optional<ColdReads> cold = Optional.empty();
         private boolean closed;
 
-        /** Opened at the first use, and kept until the file is closed. */
+        /** The channel for direct writes, opened on first use and kept until the file is closed. */
         private volatile Optional<DirectChannel> direct = Optional.empty();
-        /** Direct I/O is unavailable or has failed for this file. Writer's. */
+        /** Whether direct I/O is unavailable or has failed for this file. Writer thread only. */
         private boolean bufferedOnly;
 
-        /** Size as this handle knows it; another handle may have made the file longer meanwhile. Writer's. */
+        /** The file size as known to this handle; another handle may have extended the file. Writer thread only. */
         private long knownBytes;
-        /** The size changed since the last force, so that metadata must reach the disk too. Writer's. */
+        /** Whether the size changed since the last fsync, so that metadata must be synced too. Writer thread only. */
         private boolean resized = true;
 
         ChannelFile(Path file, FileChannel channel) throws IOException {
@@ -259,7 +258,9 @@ public final class FileSystemDisk implements Disk {
             return read(target, position);
         }
 
-        /** Made at the first use; a lock, so that none is made once the file is closed. */
+        /**
+         * Returns the direct I/O reader, creating it on first use. Synchronized so that none is created after close.
+         */
         private synchronized ColdReads cold() throws IOException {
             if (closed) {
                 throw new ClosedChannelException();
@@ -319,7 +320,7 @@ public final class FileSystemDisk implements Disk {
             return direct.isPresent() ? direct.get() : openDirect();
         }
 
-        /** A lock, so that no channel is opened once the file is closed. */
+        /** Opens the channel for direct writes. Synchronized so that none is opened after close. */
         private synchronized DirectChannel openDirect() throws IOException {
             if (closed) {
                 throw new ClosedChannelException();
@@ -329,9 +330,9 @@ public final class FileSystemDisk implements Disk {
         }
 
         /**
-         * Some file systems accept the option and reject the write, which Java cannot tell from an I/O error. So all
-         * bytes of a failed write are written again through the page cache. A full or broken disk then fails that write
-         * or the next force.
+         * Writes with direct I/O, and repeats a failed write through the page cache. Some file systems accept the
+         * option but reject the write, which Java cannot distinguish from an I/O error. A full or broken disk then
+         * fails the repeated write or the next fsync.
          */
         @Override
         public void writeDirect(ByteBuffer blocks, long position) throws IOException {
@@ -363,7 +364,7 @@ public final class FileSystemDisk implements Disk {
             try {
                 writes.force(resized);
             } catch (IOException e) {
-                // Never a DiskFullException: what is on the disk after a failed force is unknown (R30).
+                // Never a DiskFullException, because the disk contents are unknown after a failed fsync (R30).
                 throw new IOException("force " + file + ": " + e, e);
             }
             resized = false;

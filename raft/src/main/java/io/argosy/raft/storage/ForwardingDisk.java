@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/** Another disk, for those that change what a few operations do. */
+/** A {@link Disk} that delegates every call, as a base class for overriding individual operations. */
 public abstract class ForwardingDisk implements Disk {
 
     private final Disk disk;
@@ -69,8 +69,8 @@ public abstract class ForwardingDisk implements Disk {
     }
 
     /**
-     * Another file. A direct write arrives at {@link #write} like any other, so that a subclass sees every write. A
-     * subclass that wants direct I/O overrides {@link #writeDirect} to call {@link #forwardDirect}.
+     * A file that delegates every call. Direct writes are routed to {@link #write}, so that a subclass sees every
+     * write. A subclass that wants direct I/O overrides {@link #writeDirect} to call {@link #forwardDirect}.
      */
     protected abstract static class ForwardingFile implements DiskFile {
 

@@ -11,9 +11,9 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Term and vote. Each save fills both slots, one after the other: a crash leaves at least one, and a slot that rots
- * later never brings an older vote back to life. Any thread: one that sees a write fail notes it here, while the writer
- * may be saving a vote.
+ * The file that stores the term and vote. Each save writes both slots in turn, so a crash leaves at least one intact,
+ * and later corruption of a slot never revives an older vote. Thread-safe, because any thread may record a write
+ * failure here while the log writer is saving a vote.
  */
 final class HardStateFile implements Closeable {
 
@@ -25,7 +25,7 @@ final class HardStateFile implements Closeable {
 
     private final TwoSlotFile file;
     private HardState state;
-    /** The log has been written without syncing it since this start of the machine. */
+    /** The machine's boot ID while the log is being written without fsync. */
     private Optional<UUID> unsyncedSince;
 
     private HardStateFile(TwoSlotFile file, Saved saved) {
@@ -44,7 +44,11 @@ final class HardStateFile implements Closeable {
         return result;
     }
 
-    /** @throws DamagedStoreException if neither slot is readable: a forgotten vote could elect two leaders (R3) */
+    /**
+     * Opens the file and fsyncs its contents.
+     *
+     * @throws DamagedStoreException if neither slot is readable, because a forgotten vote could elect two leaders (R3)
+     */
     static HardStateFile open(Disk disk, Path folder) throws IOException {
         Path path = folder.resolve(NAME);
         if (!disk.exists(path)) {
@@ -61,7 +65,7 @@ final class HardStateFile implements Closeable {
                             + " start. Restore the directory, or remove the replica from its group and add it again empty.");
         }
         HardStateFile result = new HardStateFile(file, state.get());
-        // It may be in the page cache only, if the force after it failed or never came (R1, R30).
+        // Rewrite the state, which may be only in the page cache if its fsync failed or never ran (R1, R30).
         result.write(state.get().state);
         return result;
     }
@@ -86,12 +90,12 @@ final class HardStateFile implements Closeable {
         return state;
     }
 
-    /** Since which start of the machine the log may hold what was not synced; empty if all of it is synced. */
+    /** Returns the boot ID under which the log may have unsynced writes, or empty if everything is synced. */
     synchronized Optional<UUID> unsyncedSince() {
         return unsyncedSince;
     }
 
-    /** Durable on return. */
+    /** Durably stores or clears the boot ID for unsynced writes. */
     synchronized void unsyncedSince(Optional<UUID> boot) throws IOException {
         unsyncedSince = boot;
         write(state);
@@ -105,7 +109,7 @@ final class HardStateFile implements Closeable {
         state = next;
     }
 
-    /** Reads both slots back. If they are not what they should be, writes them again and returns true. */
+    /** Verifies both slots and rewrites them if they are corrupt. Returns whether they were rewritten. */
     synchronized boolean renewed() throws IOException {
         if (file.isAsWritten()) {
             return false;

@@ -8,9 +8,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * A snapshot that is being received: file after file, each from its beginning, so that file and offset say where to go
- * on after a broken connection. It counts only once its manifest has its name, which is the last step and atomic (R24);
- * whatever a crash leaves without a manifest is deleted at the next start. One thread.
+ * The files of a snapshot being downloaded. They are written in order, so a file number and offset are enough to resume
+ * after a broken connection. The snapshot becomes valid when its manifest is atomically renamed into place (R24), and
+ * files without a manifest are deleted at the next startup. Not thread-safe.
  */
 public final class IncomingSnapshot implements Closeable {
 
@@ -28,7 +28,7 @@ public final class IncomingSnapshot implements Closeable {
     private long receivedBytes;
     private Optional<Disk.DiskFile> open = Optional.empty();
 
-    /** What to ask for next. */
+    /** The next chunk to request from the peer. */
     public record Part(int file, long offset, int bytes) {}
 
     private IncomingSnapshot(Disk disk, Path dataFolder, SnapshotManifest manifest) {
@@ -37,7 +37,7 @@ public final class IncomingSnapshot implements Closeable {
         this.manifest = manifest;
     }
 
-    /** Begins a new snapshot; what another attempt left is deleted. */
+    /** Starts a new snapshot, deleting the files of any previous attempt. */
     static IncomingSnapshot begin(Disk disk, Path dataFolder, SnapshotManifest manifest) throws IOException {
         discard(disk, dataFolder);
         disk.createFolders(dataFolder.resolve(FOLDER));
@@ -45,19 +45,19 @@ public final class IncomingSnapshot implements Closeable {
         return new IncomingSnapshot(disk, dataFolder, manifest);
     }
 
-    /** The snapshot that was published and not yet taken over; anything else is deleted. */
+    /** Returns the snapshot that was published but not yet installed, if any, and deletes an unpublished one. */
     static Optional<SnapshotManifest> recover(Disk disk, Path dataFolder) throws IOException {
         Path file = dataFolder.resolve(MANIFEST);
         if (disk.exists(file)) {
             Optional<SnapshotManifest> found = SnapshotManifest.decode(AtomicFile.load(disk, file));
             if (found.isEmpty()) {
-                // Its rename was durable only with all of it: this is rot. The log may be reset already, so there is
-                // no state to go back to.
+                // The manifest was fully synced before its rename, so this is corruption. The log may already be reset,
+                // so there is no previous state to fall back to.
                 throw new DamagedStoreException(
                         file + " is corrupt, and a snapshot is partly installed: remove the replica from its group and"
                                 + " add it again empty.");
             }
-            // Its files were compared before it got its name; what has become of them since is unknown.
+            // The files were verified before publication, but may have been corrupted since.
             if (!new IncomingSnapshot(disk, dataFolder, found.get()).verify()) {
                 throw new DamagedStoreException("a file in " + dataFolder.resolve(FOLDER)
                         + " is corrupt, and a snapshot is partly installed: remove the replica from its group and"
@@ -69,7 +69,7 @@ public final class IncomingSnapshot implements Closeable {
         return Optional.empty();
     }
 
-    /** Deletes manifest and files, in this order: files alone mean nothing. */
+    /** Deletes the manifest and then the files, because files without a manifest are ignored. */
     static void discard(Disk disk, Path dataFolder) throws IOException {
         Path manifest = dataFolder.resolve(MANIFEST);
         if (disk.exists(manifest)) {
@@ -96,7 +96,7 @@ public final class IncomingSnapshot implements Closeable {
         return receivedBytes;
     }
 
-    /** The next part to ask for; empty once everything is here. */
+    /** Returns the next chunk to request, or empty once the download is complete. */
     public Optional<Part> next(int bytesMax) throws IOException {
         while (current < manifest.files().size()) {
             SnapshotFile file = manifest.files().get(current);
@@ -104,7 +104,7 @@ public final class IncomingSnapshot implements Closeable {
                 return Optional.of(new Part(current, offset, (int) Math.min(bytesMax, file.sizeBytes() - offset)));
             }
             if (open.isEmpty()) {
-                open = Optional.of(disk.open(path(file), true)); // an empty file
+                open = Optional.of(disk.open(path(file), true)); // Creates an empty file.
             }
             finishFile();
         }
@@ -112,10 +112,10 @@ public final class IncomingSnapshot implements Closeable {
     }
 
     /**
-     * Writes the part that {@link #next} asked for.
+     * Writes the chunk that {@link #next} returned.
      *
-     * @param crc CRC-32C of the bytes, as the sender read them
-     * @return false if these are not the bytes that were asked for, or not as they were sent; nothing was written
+     * @param crc the sender's CRC-32C of the bytes
+     * @return false, without writing, if this is not the expected chunk or its checksum does not match
      */
     public boolean write(Part part, ByteBuffer bytes, int crc) throws IOException {
         if (part.file() != current
@@ -144,9 +144,9 @@ public final class IncomingSnapshot implements Closeable {
     }
 
     /**
-     * Reads everything back and compares it with the manifest.
+     * Reads all files back and compares them with the manifest.
      *
-     * @return false if a file is not what its sender had when it took the snapshot
+     * @return false if a file is missing or differs in size or checksum
      */
     public boolean verify() throws IOException {
         for (SnapshotFile expected : manifest.files()) {
@@ -176,16 +176,16 @@ public final class IncomingSnapshot implements Closeable {
         }
     }
 
-    /** What was published replaces the state alone; the log holds the entry at its index. */
+    /** Returns whether the published snapshot replaces only the state, because the log has its last entry. */
     static boolean keepsLog(Disk disk, Path dataFolder) throws IOException {
         return disk.exists(dataFolder.resolve(KEEPS_LOG));
     }
 
     /**
-     * From now on a start takes the snapshot over; all of it is durable on return.
+     * Durably publishes the snapshot, so that a restart completes its installation.
      *
-     * @param keepsLog the log holds the entry at the snapshot's index and goes on as it is; else the log is deleted and
-     *     begins after it
+     * @param keepsLog whether the log has the snapshot's last entry and is kept; otherwise the log is deleted and
+     *     restarts after the snapshot
      */
     public void publish(boolean keepsLog) throws IOException {
         disk.syncFolder(folder());
@@ -208,7 +208,7 @@ public final class IncomingSnapshot implements Closeable {
         return folder().resolve(file.name());
     }
 
-    /** Leaves the files to {@link ReplicaStore#discardSnapshot()}. */
+    /** Closes the open file. {@link ReplicaStore#discardSnapshot()} deletes the files. */
     @Override
     public void close() throws IOException {
         if (open.isPresent()) {

@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The store on one disk. */
+/** The {@link ReplicaStore} in a data directory on a {@link Disk}. */
 public final class LocalStore implements ReplicaStore {
 
     private static final Logger logger = LoggerFactory.getLogger(LocalStore.class);
@@ -59,19 +59,22 @@ public final class LocalStore implements ReplicaStore {
     }
 
     /**
-     * Opens the folder, or makes a store in it if it is empty, and starts a thread that keeps the tail mark and the
-     * space ahead of the writer.
+     * Opens the store in the directory, or creates one if the directory is empty. Starts a background thread that saves
+     * the tail mark and preallocates log space.
      *
-     * @param uuids random ones
-     * @throws Disk.StoreLockedException if another replica uses the folder
-     * @throws DamagedStoreException if the replica must not start
+     * @param uuids generates random UUIDs
+     * @throws Disk.StoreLockedException if another replica is using the directory
+     * @throws DamagedStoreException if the store is too corrupt to start
      */
     public static LocalStore open(Disk disk, Path folder, RaftConfig.Storage config, Supplier<UUID> uuids)
             throws IOException {
         return open(disk, folder, config, uuids, true);
     }
 
-    /** As {@link #open}, without a thread: a simulator of time calls {@link #maintain}. */
+    /**
+     * Like {@link #open}, but without the background thread. The caller, such as the simulator, calls
+     * {@link #maintain}.
+     */
     public static LocalStore openStepped(Disk disk, Path folder, RaftConfig.Storage config, Supplier<UUID> uuids)
             throws IOException {
         return open(disk, folder, config, uuids, false);
@@ -94,13 +97,14 @@ public final class LocalStore implements ReplicaStore {
             if (identity.isEmpty()) {
                 return create(files, lock, uuids.get(), attended);
             }
-            // Names too may be known to this machine only until its next loss of power.
+            // The directory entries may also be unsynced, and would be lost on a power failure.
             disk.syncFolder(folder);
             HardStateFile hardState = HardStateFile.open(disk, folder);
             IncomingSnapshot.deleteFolder(disk, folder.resolve(OutgoingSnapshot.FOLDER));
             IncomingSnapshot.deleteFolder(disk, folder.resolve(LogPatch.FOLDER));
             Optional<SnapshotManifest> published = IncomingSnapshot.recover(disk, folder);
-            // From the publication on the log is void, unless it is kept: nothing was appended to it since.
+            // A published snapshot invalidates the log unless the log is kept. Nothing was appended after the
+            // publication.
             SegmentedLog log = published.isPresent() && !IncomingSnapshot.keepsLog(disk, folder)
                     ? SegmentedLog.createBehind(
                             files,
@@ -110,11 +114,11 @@ public final class LocalStore implements ReplicaStore {
                             published.get().config())
                     : SegmentedLog.open(files, published);
             if (hardState.unsyncedSince().isPresent() && !disk.bootId().equals(hardState.unsyncedSince())) {
-                // What the page cache held is gone, and may have been acknowledged (D3).
+                // The machine has restarted, so unsynced entries that were acknowledged may be lost (D3).
                 hardState.save(hardState.state().withUnknownEnd());
             }
             if (hardState.unsyncedSince().isPresent()) {
-                hardState.unsyncedSince(Optional.empty()); // opening has made durable what it found
+                hardState.unsyncedSince(Optional.empty()); // Opening the log has fsynced its contents.
             }
             LocalStore store = new LocalStore(disk, folder, lock, identity.get(), hardState, log, published, attended);
             store.finishAdoption();
@@ -126,7 +130,7 @@ public final class LocalStore implements ReplicaStore {
         }
     }
 
-    /** The identity comes last: a folder without it holds nothing of value and is created again. */
+    /** Creates a new store. The identity file is written last, so an interrupted creation is simply repeated. */
     private static LocalStore create(SegmentedLog.LogFiles files, Closeable lock, UUID storeUuid, boolean attended)
             throws IOException {
         Disk disk = files.disk();
@@ -173,7 +177,7 @@ public final class LocalStore implements ReplicaStore {
         return identity.adoption().map(Adoption::membership);
     }
 
-    /** In force as the log on disk has it, committed or not. Any thread. */
+    /** Returns the latest membership in the log on disk, whether committed or not. May be called from any thread. */
     public Optional<Membership> membership() {
         List<ConfigAt> configs = log.configs();
         return configs.isEmpty()
@@ -181,7 +185,7 @@ public final class LocalStore implements ReplicaStore {
                 : Optional.of(configs.get(configs.size() - 1).membership());
     }
 
-    /** Name of the group at adoption, for people. */
+    /** Returns the display name that the group had when this store joined it. */
     public Optional<String> groupName() {
         return identity.adoption().map(Adoption::groupName);
     }
@@ -197,7 +201,7 @@ public final class LocalStore implements ReplicaStore {
         try {
             hardState.save(state);
         } catch (IOException e) {
-            // A replica whose vote may or may not be on disk must do nothing more (R2).
+            // It is unknown whether the vote is on disk, so the replica must stop (R2).
             throw log.fail(e);
         }
     }
@@ -208,7 +212,7 @@ public final class LocalStore implements ReplicaStore {
             if (!allowed) {
                 log.sync();
             }
-            // Where starts of the machine cannot be told apart, each start of the replica counts as one.
+            // Without a boot ID, every restart of the replica counts as a restart of the machine.
             hardState.unsyncedSince(allowed ? Optional.of(disk.bootId().orElse(NO_BOOT)) : Optional.empty());
         } catch (IOException e) {
             throw log.fail(e);
@@ -216,8 +220,8 @@ public final class LocalStore implements ReplicaStore {
     }
 
     /**
-     * After a failed force the page cache may have dropped data that never reached the disk, while the machine goes on:
-     * the next start finds it gone though its boot is the same. As far as the disk still takes it.
+     * Records, on a best-effort basis, that unsynced entries may be lost. After a failed fsync, the page cache may drop
+     * data that never reached the disk, even though the boot ID stays the same.
      */
     private void recordThatMoreMayBeLost() {
         if (hardState.unsyncedSince().isEmpty()) {
@@ -238,7 +242,7 @@ public final class LocalStore implements ReplicaStore {
     @Override
     public RestoredState restored(long appliedIndex) throws IOException {
         log.loseUpTo(appliedIndex, "applied by the state machine, but not in the log");
-        // Not before it is known how far the log went: until then an older list may name what is lost.
+        // Save the memberships only now that the end of the log is known. The old file may list those of lost entries.
         log.recordMemberships();
         List<TermStart> terms = log.terms();
         return new RestoredState(
@@ -257,8 +261,8 @@ public final class LocalStore implements ReplicaStore {
     }
 
     /**
-     * From now on this store belongs to the group as it is after a recovery by force: replicas of an older epoch do not
-     * talk to it any more. Durable on return; offline only.
+     * Durably sets a new recovery epoch after a forced recovery. Replicas of an older epoch can no longer communicate
+     * with this one. Only for offline use.
      */
     public void beginEpoch(long recoveryEpoch) throws IOException {
         if (recoveryEpoch <= identity.recoveryEpoch()) {
@@ -295,7 +299,7 @@ public final class LocalStore implements ReplicaStore {
         finishAdoption();
     }
 
-    /** The identity is the adoption; entry 1 follows from it, if need be after a crash. */
+    /** Writes entry 1 from the membership in the identity file if the log is still empty, also after a crash. */
     private void finishAdoption() throws IOException {
         if (identity.adoption().isEmpty() || log.lastIndex() > 0) {
             return;
@@ -395,8 +399,8 @@ public final class LocalStore implements ReplicaStore {
     }
 
     /**
-     * Does what the thread of {@link #open} does: makes the tail mark as new as the last sync, zeroes one stretch ahead
-     * of the writer and gives back some of what trims left. Not together with other calls that write.
+     * Runs one step of the background thread's work: saves the tail mark, preallocates one chunk, and shrinks a surplus
+     * spare file. Must not run concurrently with writes.
      */
     public void maintain() throws IOException {
         if (!log.markSaved()) {
@@ -411,7 +415,7 @@ public final class LocalStore implements ReplicaStore {
         try (lock;
                 hardState;
                 log) {
-            // Closed in reverse order, the lock last, whatever fails.
+            // The resources are closed in reverse order, the lock last, even after a failure.
             if (hardState.unsyncedSince().isPresent() && log.isSound()) {
                 allowUnsynced(false);
             }

@@ -8,20 +8,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread beside the writer: makes the tail mark durable within {@link #TURN_MILLIS} of a sync, prepares zeroed
- * space and gives back what trims left. Sleeps while there is nothing to do. If it fails, the log fails with it.
+ * The log's background thread. It saves the tail mark within {@link #TURN_MILLIS} of an fsync, preallocates zeroed
+ * space, and deletes surplus spare files. It sleeps while idle. If it fails, the log accepts no more writes.
  */
 final class LogKeeper implements Runnable {
 
     private static final Logger log = LoggerFactory.getLogger(LogKeeper.class);
 
-    /** Evidence about the first sync after a rest lags by this and one force. */
+    /** The delay before the tail mark is saved for the first fsync after an idle period. */
     private static final int LAG_MILLIS = 5;
 
     /**
-     * Between turns while the writer is busy. Each turn forces the mark and at most one chunk of zeros, 10 MiB/s; a
-     * shorter one costs the writer's forces more company (measured at 5 ms: p50 of a 4 KiB force a third higher; at 20
-     * ms, three replicas on one disk: p99 of a send a third higher).
+     * The interval between rounds while the writer is busy. Each round fsyncs the tail mark and at most one chunk of
+     * zeros (10 MiB/s). A shorter interval competes with the writer's fsyncs. Measured: 5 ms raised the p50 of a 4 KiB
+     * fsync by a third, and 20 ms raised the p99 of a send by a third with three replicas on one disk.
      */
     private static final int TURN_MILLIS = 100;
 
@@ -43,7 +43,7 @@ final class LogKeeper implements Runnable {
         return keeper;
     }
 
-    /** On the writer's thread; wakes the keeper only if it sleeps without a limit. */
+    /** Called on the writer thread after an fsync. Wakes the background thread only if it is parked indefinitely. */
     private void synced() {
         if (idle) {
             LockSupport.unpark(thread);

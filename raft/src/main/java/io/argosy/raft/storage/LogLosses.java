@@ -9,21 +9,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a log knows of its losses: which entries cannot be read, what is known of them all the same, and which files
- * lost a spare copy. Lists are replaced and never changed. Readers report damage while the writer forgets it, hence the
- * locks.
+ * Tracks the corruption in a log: which entries are unreadable, whether their terms are known, and which segments have
+ * a corrupt redundant copy. The lists are copy-on-write. Updates are synchronized, because readers report corruption
+ * while the writer clears it.
  */
 final class LogLosses {
 
     private static final Logger log = LoggerFactory.getLogger(LogLosses.class);
 
     private volatile List<Damage> damage;
-    /** Damage that hides payloads only: the terms of these entries are known for certain. Goes with a truncation. */
+    /** The corrupt ranges whose terms are still known for certain. A truncation removes them. */
     private volatile List<Damage> termsKnown;
-    /** Damage of which nothing proves that it was ever durable. Shrinks only. */
+    /** The corrupt ranges for which nothing proves that they were ever durable. This list only shrinks. */
     private volatile List<Damage> doubtful;
 
-    /** Sealed segments that lost a spare copy of a header or a trailer; to be rewritten like damaged ones. */
+    /** Sealed segments with a corrupt header copy or record trailer. They are rewritten like other corrupt segments. */
     private volatile List<Segment> worn = List.of();
 
     LogLosses(LogRecovery.Found found) {
@@ -40,7 +40,7 @@ final class LogLosses {
         return damage.stream().anyMatch(d -> d.toIndex() >= segment.firstIndex() && d.fromIndex() <= segment.lastIndex);
     }
 
-    /** Of an entry that the log has or had. */
+    /** Returns whether the term is known for an entry that the log has or had. */
     boolean termKnown(long index) {
         return !Ranges.covers(damage, index) || Ranges.covers(termsKnown, index);
     }
@@ -49,22 +49,26 @@ final class LogLosses {
         return Ranges.covers(doubtful, index) && Ranges.covers(damage, index);
     }
 
-    /** Damaged or not. */
+    /** Returns whether any entry in the range is not proven to have been durable, even if it is no longer corrupt. */
     boolean hasDoubt(long from, long to) {
         return Ranges.covers(doubtful, from, to);
     }
 
-    /** The first entry in doubt, 0 if there is none. */
+    /** Returns the first index that is not proven to have been durable, or 0 if there is none. */
     long doubtFrom() {
         return doubtful.stream().mapToLong(Damage::fromIndex).min().orElse(0);
     }
 
-    /** The last entry in doubt, 0 if there is none. */
+    /** Returns the last index that is not proven to have been durable, or 0 if there is none. */
     long doubtTo() {
         return doubtful.stream().mapToLong(Damage::toIndex).max().orElse(0);
     }
 
-    /** @param firstIndex of the log; what was trimmed since it was read is no loss */
+    /**
+     * Records and logs a corrupt range, unless it is already known.
+     *
+     * @param firstIndex supplies the log's first index; entries trimmed since the read are ignored
+     */
     synchronized void report(Damage found, LongSupplier firstIndex) {
         for (long index = Math.max(firstIndex.getAsLong(), found.fromIndex()); index <= found.toIndex(); index++) {
             if (!Ranges.covers(damage, index)) {
@@ -86,7 +90,7 @@ final class LogLosses {
         }
     }
 
-    /** The entries were truncated: what is known of their damage does not hold for the entries that replace them. */
+    /** Clears the corruption at and after a truncation, because it does not apply to the replacement entries. */
     synchronized void forgetFrom(long index) {
         damage = edited(damage, list -> Ranges.cutFrom(list, index));
         termsKnown = edited(termsKnown, list -> Ranges.cutFrom(list, index));
@@ -97,7 +101,7 @@ final class LogLosses {
         damage = edited(damage, list -> Ranges.cutBelow(list, index));
     }
 
-    /** The entries are back. */
+    /** Clears the corruption in a range that was repaired. */
     synchronized void forgetDamage(long from, long to) {
         damage = edited(damage, list -> Ranges.remove(list, from, to));
     }

@@ -10,15 +10,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One file of the log, written aside from what peers give and what is still readable here, to take the place of what is
- * damaged or missing. It is a log of its own in a folder of its own until {@link ReplicaStore#insert} renames its file
- * into place, so that nothing is changed in place and a crash leaves the log as it was. One thread.
+ * A replacement for a corrupt or missing segment, built from fetched entries and readable local entries. It is a
+ * separate log in a temporary directory until {@link ReplicaStore#insert} renames its file into place, so a crash
+ * leaves the log unchanged. Not thread-safe.
  */
 public final class LogPatch implements Closeable {
 
     static final String FOLDER = "patch";
 
-    /** Dirty bytes between two forces: a large patch must not make the writer's force wait. */
+    /** The maximum unsynced bytes, so that a large patch does not delay the log writer's fsyncs. */
     private static final long FORCE_BYTES = 4 << 20;
 
     private final Disk disk;
@@ -64,7 +64,7 @@ public final class LogPatch implements Closeable {
         return range;
     }
 
-    /** The index to add next; the one after the range once it is complete. */
+    /** Returns the next index to add, which is just after the range once the patch is complete. */
     public long nextIndex() {
         return aside.lastIndex() + 1;
     }
@@ -73,7 +73,7 @@ public final class LogPatch implements Closeable {
         return nextIndex() > range.to();
     }
 
-    /** Adds entries that follow; those after the range are left out. */
+    /** Appends the next entries, ignoring those beyond the range. */
     public void add(List<Entry> entries) throws IOException {
         int count = (int) Math.min(entries.size(), range.to() - nextIndex() + 1);
         List<Entry> wanted = entries.subList(0, count);
@@ -87,7 +87,7 @@ public final class LogPatch implements Closeable {
         }
     }
 
-    /** Nothing more comes; durable on return. */
+    /** Finishes the patch and fsyncs it. */
     public void seal() throws IOException {
         aside.seal();
     }
@@ -100,7 +100,7 @@ public final class LogPatch implements Closeable {
         return truncationsBefore;
     }
 
-    /** Deletes what was not put into place. */
+    /** Deletes the temporary files. */
     @Override
     public void close() throws IOException {
         try {

@@ -13,12 +13,12 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Puts the segments of a folder back together. Writes nothing that it could not write again after a crash. */
+/** Rebuilds the log from the segment files at startup. All its writes can safely be repeated after a crash. */
 final class LogRecovery {
 
     private static final Logger log = LoggerFactory.getLogger(LogRecovery.class);
 
-    /** Records before the tail mark that are read in full; of older ones only the heads are read. */
+    /** The bytes before the tail mark that are fully verified. Only the headers of older records are read. */
     private static final long CHECKED_BYTES = 64L << 20;
 
     private final SegmentedLog.LogFiles files;
@@ -37,10 +37,14 @@ final class LogRecovery {
     private long firstIndex;
     private long nextIndex;
     private boolean writable;
-    /** The last segment that could be read, with all truncations that are known. */
+    /** The last readable segment, with all its known truncations. */
     private SegmentHeader.Predecessor last = SegmentHeader.Predecessor.NONE;
 
-    /** @param recorded the newest memberships by the file beside the log; empty if it cannot be read */
+    /**
+     * Creates a recovery for the given directory.
+     *
+     * @param recorded the newest memberships from the membership file; empty if that file is unreadable
+     */
     LogRecovery(SegmentedLog.LogFiles files, Optional<TailMark> mark, Optional<List<ConfigAt>> recorded) {
         this.files = files;
         this.disk = files.disk();
@@ -49,7 +53,7 @@ final class LogRecovery {
         this.recorded = recorded;
     }
 
-    /** What the log starts from; the last segment is written on at its end position. */
+    /** The recovered state of the log. Appends continue at the end position of the last segment. */
     record Found(
             List<Segment> segments,
             List<TermStart> terms,
@@ -60,7 +64,7 @@ final class LogRecovery {
             long firstIndex,
             long lastIndex) {}
 
-    /** A file of the log; no header if both copies are unreadable. */
+    /** A segment file found in the directory. The header is empty if both copies are unreadable. */
     private record Candidate(String name, long firstIndex, Optional<SegmentHeader> header) {}
 
     static TwoSlotFile openTail(SegmentedLog.LogFiles files) throws IOException {
@@ -68,7 +72,7 @@ final class LogRecovery {
         if (files.disk().exists(path)) {
             TwoSlotFile tail = TwoSlotFile.open(files.disk(), path, TailMark.MAGIC, TwoSlotFile.SLOT_BYTES);
             if (tail.value().isPresent()) {
-                // Segments are deleted on its word, and it may be in the page cache only.
+                // Fsync the tail mark, which may be only in the page cache, because segments are deleted based on it.
                 tail.save(tail.value().get());
                 return tail;
             }
@@ -99,7 +103,7 @@ final class LogRecovery {
         if (!writable) {
             startBehindTheGap();
         }
-        // This log itself may have gone on after them, which does not prove that they were durable.
+        // Entries that the tail mark lists as doubtful stay so: later records do not prove that they were durable.
         mark.ifPresent(m -> damage.stream()
                 .filter(d -> m.doubtFrom() != 0 && d.fromIndex() >= m.doubtFrom() && d.toIndex() <= m.doubtTo())
                 .filter(d -> !doubtful.contains(d))
@@ -116,7 +120,7 @@ final class LogRecovery {
         return new Found(segments, terms, configs, damage, termsKnown, doubtful, firstIndex, nextIndex - 1);
     }
 
-    /** Looks at all segments in order, finishing a trim and a segment creation that were interrupted. */
+    /** Lists all segment files in order, and cleans up after an interrupted trim or segment creation. */
     private List<Candidate> candidates() throws IOException {
         List<String> names = new ArrayList<>();
         boolean cleaned = false;
@@ -144,7 +148,7 @@ final class LogRecovery {
                 cleaned = true;
                 continue;
             }
-            // Closed again: there may be more of them than a process may have open.
+            // Close each file again, because there may be more segments than the file descriptor limit.
             try (Disk.DiskFile file = disk.open(folder.resolve(names.get(i)), false)) {
                 Optional<SegmentHeader> header = SegmentHeader.read(file).filter(h -> h.firstIndex() == first);
                 if (rewrite.isPresent() && header.isPresent()) {
@@ -162,7 +166,7 @@ final class LogRecovery {
         return result;
     }
 
-    /** Takes one segment; true if it ends with a truncation that dropped all later segments. */
+    /** Recovers one segment. Returns true if it ends with a truncation that removed all later segments. */
     private boolean take(List<Candidate> all, int at) throws IOException {
         Candidate candidate = all.get(at);
         Optional<Candidate> next = at + 1 < all.size() ? Optional.of(all.get(at + 1)) : Optional.empty();
@@ -187,7 +191,7 @@ final class LogRecovery {
         }
         SegmentHeader header = candidate.header().get();
         prevTerm(header);
-        // Also where the entry that said so is damaged: without a membership there is no peer to repair it from.
+        // Use the header's membership even if its entry is corrupt, because a repair needs to know the peers.
         header.config()
                 .filter(c -> c.index() > lastConfigIndex() && isLost(c.index()) && !isOutdated(c))
                 .ifPresent(configs::add);
@@ -201,18 +205,12 @@ final class LogRecovery {
         return takeScanned(candidate, next);
     }
 
-    /**
-     * Whether the entry is trimmed or damaged, so that only other places can tell whether it changed the membership.
-     * One that can be read tells it itself.
-     */
+    /** Returns whether the entry is trimmed or corrupt, so that any membership in it must come from another source. */
     private boolean isLost(long index) {
         return index < firstIndex || Ranges.covers(damage, index);
     }
 
-    /**
-     * Whether the membership was recorded when the file was begun, and is not any more: its entry was truncated, or
-     * never committed.
-     */
+    /** Returns whether a header's membership is obsolete, because its entry was later truncated or never committed. */
     private boolean isOutdated(ConfigAt config) {
         List<ConfigAt> newest = recorded.orElse(List.of());
         return !newest.isEmpty() && config.index() > newest.get(0).index() && !newest.contains(config);
@@ -222,7 +220,9 @@ final class LogRecovery {
         return configs.isEmpty() ? -1 : configs.get(configs.size() - 1).index();
     }
 
-    /** If the entry before the file was lost when the file was begun, its header may name too low a term. */
+    /**
+     * Records the header's previous term. It may be too low if that entry was already lost when the file was created.
+     */
     private void prevTerm(SegmentHeader header) {
         long before = header.firstIndex() - 1;
         if (terms.isEmpty()) {
@@ -295,7 +295,7 @@ final class LogRecovery {
         SegmentScan.Proof proof = SegmentScan.Proof.NONE;
         long bodiesFrom = 0;
         if (next.isPresent()) {
-            // A segment is made only when the one before it is durable.
+            // A segment is created only after the previous one is durable.
             proof = new SegmentScan.Proof(
                     Long.MAX_VALUE,
                     next.get().firstIndex() - 1,
@@ -323,7 +323,7 @@ final class LogRecovery {
         termsKnown.addAll(scan.termsKnown);
         doubtful.addAll(scan.doubtful);
         nextIndex = scan.lastIndex() + 1;
-        // A segment that was made before the truncation counts fewer of them in its predecessor.
+        // If the next segment predates the truncation, its header records fewer truncations for this segment.
         boolean truncated = scan.endsWithTruncation()
                 && next.flatMap(Candidate::header)
                         .map(h -> h.before().epoch() == header.epoch()
@@ -335,8 +335,8 @@ final class LogRecovery {
         }
         if (next.isEmpty() || truncated) {
             writable = true;
-            // Zeros, a torn write, or what the file held before it was reused. Records of this segment must not be
-            // found there later.
+            // Cut off zeros, a torn write or old contents of a reused file, so that they are never taken for records
+            // later.
             if (sizeBytes > scan.position()) {
                 log.info(
                         "truncated data after the end of the log file={} position={} lastIndex={} bytes={}",
@@ -346,9 +346,8 @@ final class LogRecovery {
                         sizeBytes - scan.position());
                 file.truncate(scan.position());
             }
-            // What was read may be in the page cache only: an earlier life died before its force, or saw the force
-            // fail, after which pages pass for clean that never reached the disk. The log counts what it holds as
-            // durable, so it must be.
+            // Rewrite the tail so that it is really durable. It may be only in the page cache: the previous process may
+            // have died before its fsync, or a failed fsync may have marked unwritten pages as clean.
             Rewrite.run(
                     disk,
                     folder,
@@ -370,10 +369,11 @@ final class LogRecovery {
     }
 
     /**
-     * Deletes files that a truncation dropped; only once a new tail mark is durable, because the old one may name them.
+     * Deletes the segments that a truncation removed. The new tail mark must be durable first, because the old one may
+     * refer to them.
      */
     void discardLeftovers() throws IOException {
-        // From the end, each durably: what a crash leaves must follow the truncated segment without a hole.
+        // Delete from the end and fsync each deletion, so that a crash leaves no gap after the truncated segment.
         for (int i = leftovers.size() - 1; i >= 0; i--) {
             Candidate leftover = leftovers.get(i);
             log.info("segment deleted to complete an interrupted truncation file={}", leftover.name());
@@ -383,7 +383,7 @@ final class LogRecovery {
         }
     }
 
-    /** The mark may name a segment that is no longer there. */
+    /** Reports corruption if the tail mark refers to a segment that is missing. */
     private void checkMark() {
         if (mark.isEmpty()) {
             return;
@@ -399,9 +399,7 @@ final class LogRecovery {
         }
     }
 
-    /**
-     * Memberships whose entries are lost are in force all the same, even if all headers that named them are lost too.
-     */
+    /** Restores memberships whose entries are lost from the membership file, in case no segment header has them. */
     private void knowLostConfigs() throws IOException {
         if (recorded.isEmpty() && !damage.isEmpty()) {
             throw MembershipFile.unreadable(folder);
@@ -416,7 +414,7 @@ final class LogRecovery {
         configs.retainAll(configsFrom(firstIndex, configs));
     }
 
-    /** Whatever the last file holds, it cannot be written on: the log goes on in a new one. */
+    /** Creates a new active segment, because the last file cannot be appended to. */
     private void startBehindTheGap() throws IOException {
         long term = terms.isEmpty() ? 0 : terms.get(terms.size() - 1).term();
         if (mark.isPresent() && mark.get().lastIndex() == nextIndex - 1) {
@@ -426,15 +424,15 @@ final class LogRecovery {
         Segment segment = newSegment(files, nextIndex, term, last, config);
         segments.add(segment);
         if (terms.isEmpty()) {
-            terms.add(new TermStart(nextIndex - 1, term)); // a guess: the term before what is lost is unknown
+            terms.add(new TermStart(nextIndex - 1, term)); // A guess, because the real term is lost.
         } else if (terms.get(terms.size() - 1).term() != term) {
             terms.add(new TermStart(nextIndex - 1, term));
         }
     }
 
-    // Shared with the log
+    // Helpers shared with SegmentedLog.
 
-    /** Makes an empty segment; it has its name only once its header is durable. */
+    /** Creates an empty segment. The file gets its final name only after its header is durable. */
     static Segment newSegment(
             SegmentedLog.LogFiles files,
             long firstIndex,
@@ -458,7 +456,9 @@ final class LogRecovery {
         return segment;
     }
 
-    /** A full disk is no failure: a segment without an index is scanned. */
+    /**
+     * Writes a sealed segment's index file. A full disk is tolerated, because a segment without an index is scanned.
+     */
     static void saveIndex(Disk disk, Path folder, Segment segment, List<TermStart> terms, List<ConfigAt> configs)
             throws IOException {
         SealedIndex index = new SealedIndex(
@@ -481,7 +481,7 @@ final class LogRecovery {
         }
     }
 
-    /** The membership in force before the index, and those from there on. */
+    /** Returns the membership in effect before the index, followed by all later memberships. */
     static List<ConfigAt> configsFrom(long index, List<ConfigAt> all) {
         List<ConfigAt> result = new ArrayList<>();
         configInFrontOf(index, all).ifPresent(result::add);

@@ -9,7 +9,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Which files of a log, as it is now, have to be written again, and whether a patch fits what lies around it. */
+/** Determines, from a snapshot of the log's state, which segments must be rewritten and whether a patch fits. */
 record LogRepair(
         List<Segment> segments,
         List<TermStart> terms,
@@ -19,9 +19,9 @@ record LogRepair(
         LogLosses losses) {
 
     /**
-     * Files to rewrite, the oldest first: a segment together with what is lost after it, or a gap between two segments.
-     * Last come files that lost a spare copy, or whose header names another preceding term or membership than there
-     * was.
+     * Returns the index ranges to rewrite, oldest first. Each is a segment with any lost entries after it, or a gap
+     * between segments. They are followed by the segments that have a corrupt redundant copy, or whose header has the
+     * wrong previous term or membership.
      */
     List<IndexRange> patchRanges() {
         List<IndexRange> ranges = new ArrayList<>();
@@ -47,7 +47,7 @@ record LogRepair(
         return ranges;
     }
 
-    /** Empty for the segment that is written: it must be sealed first. */
+    /** Returns the range to rewrite for an index, or empty for the active segment, which must be sealed first. */
     private Optional<IndexRange> patchRangeOf(long index) {
         if (index < segments.get(0).firstIndex()) {
             return Optional.of(new IndexRange(firstIndex, segments.get(0).firstIndex() - 1));
@@ -62,8 +62,8 @@ record LogRepair(
     }
 
     /**
-     * Its header is a guess that proved wrong. The file was begun after a gap whose entries are back now: the last of
-     * them is of another term, or they changed the membership.
+     * Returns whether the segment's header has the wrong previous term or membership. This happens if the segment was
+     * created after a gap, and the repaired entries contradict the values that were assumed.
      */
     boolean guessesItsPredecessor(Segment segment) {
         long before = segment.firstIndex() - 1;
@@ -72,9 +72,9 @@ record LogRepair(
     }
 
     /**
-     * Its header may be a guess: the entries before it are lost with their terms, and the file was begun after that
-     * loss. A file that was begun before the loss names a predecessor that is lost too, or one that went further than
-     * what is left of it.
+     * Returns whether the segment's header may contain assumed values, because it was created after the preceding
+     * entries and their terms were lost. A segment created before the loss refers to a predecessor that is also lost,
+     * or that was longer than its remains.
      */
     boolean isGuessBehindAGap(Optional<Segment> inFront, Segment segment) {
         SegmentHeader header = segment.header;
@@ -90,13 +90,16 @@ record LogRepair(
                 || inFront.filter(i -> i.header.writtenWhole()).isPresent();
     }
 
-    /** Older log that was fetched may name none: a hollow log does not hold what was before it. */
+    /** Returns whether the header has the wrong membership. A backfilled segment may have none, which is valid. */
     private boolean namesAnotherMembership(SegmentHeader header) {
         boolean namesNone = header.writtenWhole() && header.config().isEmpty();
         return !namesNone && !header.config().equals(LogRecovery.configInFrontOf(header.firstIndex(), configs));
     }
 
-    /** Where a term is lost, there is nothing to compare with: what a header after a gap says of it may be a guess. */
+    /**
+     * Returns whether a patch's terms are consistent with the adjacent entries. Lost terms are not compared, because a
+     * header after a gap may contain an assumed term.
+     */
     boolean termsFit(List<TermStart> made, long from, long to) {
         long knownFrom = terms.get(0).firstIndex();
         if (to == firstIndex - 1) {

@@ -15,11 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A second copy of the newest memberships, beside the log: a replica that lost the entry of a change would count
- * majorities of the membership before (R50). Where the entry is whole, only the entry counts. The last two, because the
- * newest may be truncated, but not the one before it as well: a change begins only when the one before is committed.
- * Each save fills both slots, so that a slot that rots later never brings an older list back. Layout in
- * {@code package-info}.
+ * A backup of the two newest memberships, next to the log. Without it, a replica that lost a membership entry would
+ * compute quorums from the previous membership (R50). An intact log entry takes precedence. Two are enough, because
+ * only the newest can be uncommitted and therefore truncated. Each save writes both slots, so later corruption of one
+ * never revives an older list. The layout is in {@code package-info}.
  */
 final class MembershipFile implements Closeable {
 
@@ -33,7 +32,7 @@ final class MembershipFile implements Closeable {
     private final TwoSlotFile file;
     private final boolean rebuilt;
     private List<ConfigAt> newest;
-    /** The last list that was looked at. */
+    /** The list passed to the last {@link #save}. */
     private List<ConfigAt> seen = List.of();
 
     private MembershipFile(TwoSlotFile file, boolean rebuilt, List<ConfigAt> newest) {
@@ -42,12 +41,12 @@ final class MembershipFile implements Closeable {
         this.newest = newest;
     }
 
-    /** Creates the file; durable on return, but for its name. */
+    /** Creates and fsyncs the file. The caller must fsync the directory. */
     static MembershipFile create(Disk disk, Path folder, List<ConfigAt> configs) throws IOException {
         return create(disk, folder, false, configs);
     }
 
-    /** In place of one that cannot be read, from what the log says. */
+    /** Recreates an unreadable file from the memberships in the log. */
     static MembershipFile rebuild(Disk disk, Path folder, List<ConfigAt> configs) throws IOException {
         log.error("the membership file of the log is missing or unreadable folder={}", folder);
         MembershipFile result = create(disk, folder, true, configs);
@@ -63,7 +62,7 @@ final class MembershipFile implements Closeable {
         return result;
     }
 
-    /** Empty if the file is missing or unreadable in both slots. */
+    /** Opens the file, or returns empty if it is missing or both slots are unreadable. */
     static Optional<MembershipFile> open(Disk disk, Path folder) throws IOException {
         Path path = folder.resolve(NAME);
         if (!disk.exists(path)) {
@@ -76,7 +75,7 @@ final class MembershipFile implements Closeable {
             return Optional.empty();
         }
         MembershipFile result = new MembershipFile(file, false, value.get());
-        // It may be in the page cache only, if the force after it failed or never came.
+        // Rewrite the value, which may be only in the page cache if its fsync failed or never ran.
         result.write();
         return Optional.of(result);
     }
@@ -88,17 +87,17 @@ final class MembershipFile implements Closeable {
                 + " add it again empty.");
     }
 
-    /** It says no more than the log does. */
+    /** Returns whether the file was rebuilt from the log, and therefore has no additional information. */
     boolean isRebuilt() {
         return rebuilt;
     }
 
-    /** Ascending; those after the end of the log are in force no longer. */
+    /** Returns the memberships in index order. Any beyond the end of the log are obsolete. */
     List<ConfigAt> newest() {
         return newest;
     }
 
-    /** Durable on return; costs nothing if the list is the one of the last call. */
+    /** Durably saves the newest memberships. Does nothing if the list is the same as in the last call. */
     void save(List<ConfigAt> configs) throws IOException {
         if (configs == seen) {
             return;
@@ -111,14 +110,14 @@ final class MembershipFile implements Closeable {
         seen = configs;
     }
 
-    /** As {@link #known}, durably. */
+    /** Merges a snapshot's membership as {@link #known} does, and saves the result. */
     void know(SnapshotManifest snapshot) throws IOException {
         save(known(newest, snapshot));
     }
 
     /**
-     * Up to the snapshot's index none but the snapshot's membership is in force, whatever a log that misses entries
-     * says.
+     * Returns the memberships with the snapshot's membership merged in. It overrides any later membership up to the
+     * snapshot's index, because the log may have missing entries.
      */
     static List<ConfigAt> known(List<ConfigAt> configs, SnapshotManifest snapshot) {
         if (snapshot.config().isEmpty()) {
@@ -132,7 +131,7 @@ final class MembershipFile implements Closeable {
         return List.copyOf(result);
     }
 
-    /** Reads both slots back. If they are not what they should be, writes them again and returns true. */
+    /** Verifies both slots and rewrites them if they are corrupt. Returns whether they were rewritten. */
     boolean renewed() throws IOException {
         if (file.isAsWritten()) {
             return false;
@@ -165,7 +164,7 @@ final class MembershipFile implements Closeable {
                 in.position(in.position() + bytes);
             }
         } catch (BufferUnderflowException | IllegalArgumentException | IndexOutOfBoundsException e) {
-            // Whole by its checksum and yet nonsense: made by a newer version.
+            // The checksum is valid but the content is not, so a newer version wrote it.
             return Optional.empty();
         }
         return Optional.of(List.copyOf(result));

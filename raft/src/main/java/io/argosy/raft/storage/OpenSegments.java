@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Which segments have their files open: those that are in use, and some that were read last. A process has only so many
- * descriptors, and a log may have thousands of segments. Any thread.
+ * Limits the number of open segment files by closing the least recently used ones that are not in use. A log may have
+ * thousands of segments, and file descriptors are limited. Thread-safe.
  */
 final class OpenSegments {
 
-    /** With two or three descriptors each. */
+    /** The maximum number of open segments, each of which uses two or three file descriptors. */
     static final int FILES_MAX = 64;
 
     static final long NEVER = -1;
@@ -19,9 +19,9 @@ final class OpenSegments {
     private final AtomicLong turn = new AtomicLong();
 
     /**
-     * The segment was acquired, which may have opened its file.
+     * Records that the segment was acquired, and closes other segments if that opened its file.
      *
-     * @param all segments of the log
+     * @param all all segments of the log
      */
     void used(Segment segment, List<Segment> all) throws IOException {
         boolean opened = segment.usedAt == NEVER;
@@ -35,7 +35,7 @@ final class OpenSegments {
     }
 
     private synchronized void closeOthers(List<Segment> all) throws IOException {
-        // Others go on reading: the times are taken once.
+        // Copy the access times before sorting, because other readers keep changing them.
         List<Use> open = all.stream()
                 .filter(Segment::isOpen)
                 .map(segment -> new Use(segment, segment.usedAt))

@@ -10,10 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** A snapshot of this replica's state, for other replicas to read. Any thread; the files never change. */
+/** A snapshot of this replica's state that peers can download. Thread-safe, because the files never change. */
 public final class OutgoingSnapshot implements Closeable {
 
-    /** Beside the log; deleted at each start. */
+    /** The subdirectory of the data directory that contains the snapshot. It is deleted at startup. */
     static final String FOLDER = "checkpoint";
 
     private final Disk disk;
@@ -26,7 +26,7 @@ public final class OutgoingSnapshot implements Closeable {
         this.manifest = manifest;
     }
 
-    /** Reads all files in the folder once, for their checksums. */
+    /** Builds the manifest by computing the checksum of every file in the directory. */
     static OutgoingSnapshot of(Disk disk, Path folder, long index, long term, Optional<ConfigAt> config)
             throws IOException {
         List<SnapshotFile> found = new ArrayList<>();
@@ -43,9 +43,9 @@ public final class OutgoingSnapshot implements Closeable {
     }
 
     /**
-     * Part of a file.
+     * Reads a chunk of a snapshot file.
      *
-     * @throws IllegalArgumentException if there is no such part
+     * @throws IllegalArgumentException if the file number or byte range is invalid
      */
     public ByteBuffer read(int file, long offset, int bytes) throws IOException {
         if (file < 0 || file >= manifest.files().size()) {
@@ -56,7 +56,7 @@ public final class OutgoingSnapshot implements Closeable {
         if (offset < 0 || bytes < 0 || offset + bytes > wanted.sizeBytes()) {
             throw new IllegalArgumentException(bytes + " bytes at " + offset + " of " + wanted);
         }
-        // Opened for each part: parts are large, and peers that read at the same time need not agree on handles.
+        // Open the file for each chunk. Chunks are large, and concurrent peers then need not share handles.
         try (Disk.DiskFile open = disk.open(folder.resolve(wanted.name()), false)) {
             ByteBuffer buffer = ByteBuffer.allocate(bytes);
             if (open.readFully(buffer, offset) != bytes) {
@@ -66,7 +66,7 @@ public final class OutgoingSnapshot implements Closeable {
         }
     }
 
-    /** Deletes the files. */
+    /** Deletes the snapshot's files. */
     @Override
     public void close() throws IOException {
         IncomingSnapshot.deleteFolder(disk, folder);

@@ -13,9 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Numbers in names of files have the digits 0 to 9. Older programs wrote them in the digits of the system's language,
- * such as Persian ones: then files sort in the wrong order as soon as the language changes, and none is found by its
- * name.
+ * Renames files whose numbers use non-ASCII digits. Older versions formatted file names with the locale's digits, such
+ * as Persian ones. After a locale change, such files would sort incorrectly and could not be found by name.
  */
 public final class PlainDigits {
 
@@ -26,10 +25,9 @@ public final class PlainDigits {
     private PlainDigits() {}
 
     /**
-     * Renames what has other digits, before anything reads the folder. After a crash in the middle, the next start does
-     * the rest.
+     * Renames the affected files. Must run before anything reads the directory, and can be repeated after a crash.
      *
-     * @throws DamagedStoreException if a part of the log is there under both names: only one of them belongs to it
+     * @throws DamagedStoreException if a segment exists under both names, because only one of them belongs to the log
      */
     public static void restore(Disk disk, Path folder) throws IOException {
         List<String> names = disk.list(folder);
@@ -48,7 +46,7 @@ public final class PlainDigits {
                         + " exists twice, once with non-ASCII digits in its name: move the older file out of the"
                         + " directory, then start again");
             } else {
-                disk.delete(from); // Such files are made again from the log.
+                disk.delete(from); // These files can be rebuilt from the log.
             }
             changed = true;
         }
@@ -70,7 +68,7 @@ public final class PlainDigits {
         return plain.toString();
     }
 
-    /** Also where the system's language has no such letters: {@link Path#resolve} refuses them there. */
+    /** Resolves a name through a URI, because {@link Path#resolve} rejects characters that the locale cannot encode. */
     private static Path path(Path folder, String name) {
         String parent = folder.toUri().toString();
         return Path.of(URI.create(

@@ -11,119 +11,118 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The log of one replica. One thread appends, truncates, syncs and trims; reads may come from any thread. An
- * IOException from a write or a sync is final: the replica stops (R30).
+ * The durable log of one replica. One thread appends, truncates, syncs and trims, and any thread may read. An
+ * IOException from a write or sync is fatal and stops the replica (R30).
  */
 public interface RaftLog extends Closeable {
 
-    /** Lowest index held; {@code lastIndex() + 1} if the log is empty. */
+    /** Returns the lowest index in the log, or {@code lastIndex() + 1} if the log is empty. */
     long firstIndex();
 
-    /** Highest index written; 0 if nothing was ever written. */
+    /** Returns the highest index written, or 0 if nothing was ever written. */
     long lastIndex();
 
-    /** First index of each term, ascending; the first element covers {@code firstIndex() - 1}. */
+    /** Returns the first index of each term, in ascending order. The first element covers {@code firstIndex() - 1}. */
     List<TermStart> terms();
 
-    /** Memberships in the log and the one in force before its first index, ascending. */
+    /** Returns the membership in effect before the first index and all memberships in the log, in index order. */
     List<ConfigAt> configs();
 
-    /**
-     * Writes entries that follow {@link #lastIndex()} without a gap, as one batch. Not durable before {@link #sync}.
-     */
+    /** Appends entries that directly follow {@link #lastIndex()} as one batch. They are durable after {@link #sync}. */
     void append(List<Entry> entries) throws IOException;
 
     /** Sets whether the following appends may bypass the page cache. They may until this method is called. */
     void allowDirectIo(boolean allowed);
 
-    /** Makes everything appended and truncated so far durable. */
+    /** Makes all previous appends and truncations durable. */
     void sync() throws IOException;
 
     /**
-     * Drops the index and everything after it, durably before it returns (R20: no stale bytes pose as entries).
+     * Durably removes the entries at and after the index, so that stale bytes are never read as entries (R20).
      *
-     * @param prevTerm of the entry before the index: the file that told it may be lost
+     * @param prevTerm the term of the entry before the index, whose segment may be lost
      */
     void truncateFrom(long index, long prevTerm) throws IOException;
 
-    /** As {@link #truncateFrom(long, long)}, with the term that this log assumes for the entry before the index. */
+    /** Like {@link #truncateFrom(long, long)}, using this log's term for the entry before the index. */
     void truncateFrom(long index) throws IOException;
 
     /**
-     * Drops whole segments whose entries all lie at or below the index. Their files may stay for new segments, and for
-     * as long as it takes to give their space back.
+     * Removes the segments whose entries are all at or below the index. Their files may be kept for reuse, or be
+     * deleted gradually.
      */
     void trim(long upToIndex) throws IOException;
 
-    /** Size of files that a trim left; they are no log, and not in {@link #sizeBytes()}. Any thread. */
+    /** Returns the size of the spare files left by trims, which {@link #sizeBytes()} excludes. Thread-safe. */
     long spareBytes();
 
     /**
-     * Deletes those files at once, before anything is refused for want of space.
+     * Deletes all spare files immediately, before a write has to be rejected for lack of space.
      *
      * @return false if there were none
      */
     boolean giveUpSpares() throws IOException;
 
     /**
-     * Entries from the index on, at least one, until the bytes are reached or the log ends.
+     * Reads at least one entry, and further entries until {@code bytesMax} or the end of the log is reached.
      *
-     * @throws io.argosy.raft.RaftNode.DamagedEntryException if the first entry fails its checksum; the damage is
+     * @throws io.argosy.raft.RaftNode.DamagedEntryException if the first entry fails its checksum; the corruption is
      *     recorded in {@link #damage()}
      * @throws io.argosy.raft.RaftNode.TrimmedException if the first entry was trimmed
-     * @throws IllegalArgumentException if the first index lies after the last
+     * @throws IllegalArgumentException if {@code fromIndex} is beyond the last index
      */
     List<Entry> read(long fromIndex, int bytesMax) throws IOException;
 
     /**
-     * Entries at ascending indexes, those in [from, to) of the array: as many from the first on as have room, at least
-     * one. Neighbours are read together.
+     * Reads the entries at the ascending indexes in [from, to) of the array, combining nearby reads. Returns as many of
+     * the first entries as fit into the buffer, and at least one.
      *
-     * @param room overwritten; the payloads of the entries are views of it. An entry that is too large for it has its
-     *     own
-     * @throws io.argosy.raft.RaftNode.DamagedEntryException if the first one is damaged
-     * @throws io.argosy.raft.RaftNode.TrimmedException if the first one was trimmed
-     * @throws IllegalArgumentException if the first one lies after the last index
+     * @param room the buffer to read into, of which the payloads are views; an entry that does not fit gets its own
+     * @throws io.argosy.raft.RaftNode.DamagedEntryException if the first entry is corrupt
+     * @throws io.argosy.raft.RaftNode.TrimmedException if the first entry was trimmed
+     * @throws IllegalArgumentException if the first entry is beyond the last index
      */
     List<Entry> read(long[] indexes, int from, int to, ByteBuffer room) throws IOException;
 
     /**
-     * The first entry after the oldest {@code bytes} of the log; the last one if there are no more. Exact about files;
-     * within one, entries are taken for equally large. Any thread.
+     * Returns the first index after the oldest {@code bytes} of the log, or the last index if the log is smaller.
+     * Within a segment, the result is an estimate that assumes equally large entries. Thread-safe.
      */
     long indexBehind(long bytes);
 
-    /** Lowest index of the file that holds the index: where a copy of it best begins. */
+    /** Returns the first index of the segment that contains the index, where a peer should start copying. */
     long segmentStart(long index);
 
-    /** Whether {@link #terms()} tells the term of the index for certain, though its entry may be damaged. */
+    /** Returns whether {@link #terms()} has the certain term of the index, even if the entry is corrupt. */
     boolean termKnown(long index);
 
     /**
-     * As {@link #termKnown}, of the entry before the index. That may be the one before the log: only the header of the
-     * first file tells its term.
+     * Like {@link #termKnown}, for the entry before the index. If that entry is just before the log, only the first
+     * segment's header has its term.
      */
     boolean isTermKnownInFrontOf(long index);
 
     /**
-     * Files to rewrite: because of damage, the oldest first, then those that lost a spare copy. Not the segment that is
-     * written.
+     * Returns the ranges of sealed segments to rewrite: those with corrupt entries, oldest first, and then those with a
+     * corrupt redundant copy.
      */
     List<IndexRange> patchRanges();
 
-    /** Ranges that are known to be damaged. */
+    /** Returns the ranges that are known to be corrupt. */
     List<Damage> damage();
 
     /**
-     * Whether the entry is damaged, and nothing proves that it was ever durable here: its write may have been torn by a
-     * loss of power, or it rotted (docs/internals/raft-rules.md, 9).
+     * Returns whether the entry is corrupt and nothing proves that it was ever durable locally. It may be a torn write
+     * or later corruption (docs/internals/raft-rules.md, section 9).
      */
     boolean isDoubtful(long index);
 
-    /** Files that lost a spare copy of a header or a trailer, but no entry; they must be rewritten as well. */
+    /**
+     * Returns the segments that have a corrupt header copy or trailer but intact entries. They must also be rewritten.
+     */
     List<String> worn();
 
-    /** Reads and checks all segments in one go. Damage found is recorded. */
+    /** Verifies all segments in one pass, and records any corruption. */
     void verify() throws IOException;
 
     long sizeBytes();

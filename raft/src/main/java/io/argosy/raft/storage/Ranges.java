@@ -3,7 +3,7 @@ package io.argosy.raft.storage;
 import io.argosy.raft.RaftStatus.Damage;
 import java.util.List;
 
-/** Damaged ranges, clipped when the log is. */
+/** Operations on lists of corrupt index ranges: overlap tests, and clipping after a truncation, trim or repair. */
 final class Ranges {
 
     private Ranges() {}
@@ -18,7 +18,7 @@ final class Ranges {
         damage.replaceAll(d -> d.fromIndex() >= index ? d : new Damage(d.file(), index, d.toIndex(), d.detail()));
     }
 
-    /** Forgets what lies in from..to; what begins before or ends after it is clipped. */
+    /** Removes the indexes from..to, clipping ranges that extend beyond them. */
     static void remove(List<Damage> damage, long from, long to) {
         for (Damage d : List.copyOf(damage)) {
             if (d.toIndex() >= from && d.fromIndex() <= to) {

@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.util.Set;
 
 /**
- * Reads of a file from any thread. An interrupt closes the channel that a thread is using: it is opened again, unless
- * the file was deleted.
+ * A thread-safe read-only file channel. An interrupted reader closes the underlying channel, so it is reopened for the
+ * other readers, unless the file was deleted.
  */
 final class ReadChannel implements Closeable {
 
@@ -27,7 +27,7 @@ final class ReadChannel implements Closeable {
         this.channel = FileChannel.open(file, this.options);
     }
 
-    /** -1 at the end of the file. */
+    /** Reads at the position, and returns the number of bytes read or -1 at the end of the file. */
     int read(ByteBuffer target, long position) throws IOException {
         while (true) {
             FileChannel current = current();
@@ -36,13 +36,13 @@ final class ReadChannel implements Closeable {
             } catch (ClosedByInterruptException e) {
                 throw e;
             } catch (ClosedChannelException e) {
-                // Another reader was interrupted on the shared channel; unless the file was closed, go on with a new
-                // one.
+                // Another reader's interrupt closed the shared channel. Retry with a new one, unless the file was
+                // closed.
             }
         }
     }
 
-    /** A lock, because opening the channel again is rare and must happen once. */
+    /** Returns the channel, reopening it if necessary. Synchronized so that it is reopened only once. */
     private synchronized FileChannel current() throws IOException {
         if (closed) {
             throw new ClosedChannelException();

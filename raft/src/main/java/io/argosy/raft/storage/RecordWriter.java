@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /**
- * Writes entries as records ({@link Batch}) to the end of the last segment. The writer's thread owns it; readers see
- * what was written once the log publishes it.
+ * Appends entries as records ({@link Batch}) to the active segment. Owned by the writer thread. Readers see the records
+ * once the log publishes them.
  */
 final class RecordWriter {
 
-    /** Entries of one record; bounds the memory of recovery and what one damaged head can hide. */
+    /** The maximum size of a record body. It bounds recovery memory and the entries lost with one corrupt header. */
     private static final int BODY_BYTES_MAX = 4 << 20;
 
     private static final int STAGING_BYTES_MAX = BODY_BYTES_MAX + (64 << 10);
@@ -41,10 +41,10 @@ final class RecordWriter {
     private Segment segment;
     private ZeroAhead zeroAhead;
 
-    /** Where the next record goes. Readers stop at the segment's endPosition. */
+    /** The file position of the next record. Readers stop at the segment's endPosition instead. */
     private long position;
 
-    /** Everything before it in the segment is durable; {@code syncedPosition <= position}. */
+    /** The position up to which the segment is durable; {@code syncedPosition <= position}. */
     private long syncedPosition;
 
     private int chain;
@@ -58,14 +58,14 @@ final class RecordWriter {
         goOn();
     }
 
-    /** Goes on in another segment. */
+    /** Switches to another segment. */
     void goOnIn(Segment next, ZeroAhead nextZeroAhead) {
         segment = next;
         zeroAhead = nextZeroAhead;
         goOn();
     }
 
-    /** At the segment's end, where something else was written, and synced. */
+    /** Continues at the end of the segment, after other code has written and synced a record there. */
     void goOn() {
         position = segment.endPosition;
         syncedPosition = position;
@@ -92,7 +92,7 @@ final class RecordWriter {
         syncedPosition = position;
     }
 
-    /** At most what {@link #write} adds to the file. */
+    /** Returns an upper bound for the bytes that {@link #write} adds to the file. */
     static long bytesOf(List<Entry> entries) {
         long bytes = 0;
         for (Entry entry : entries) {
@@ -101,7 +101,7 @@ final class RecordWriter {
         return bytes + Batch.OVERHEAD_BYTES + Batch.SECTOR_BYTES;
     }
 
-    /** After a failure {@link #takeBack} must follow, or the log has failed. */
+    /** Writes the entries. After a failure, the caller must call {@link #takeBack} or fail the log. */
     void write(List<Entry> entries) throws IOException {
         startPosition = position;
         startChain = chain;
@@ -125,7 +125,7 @@ final class RecordWriter {
         flushStaging();
     }
 
-    /** Makes room for a record in the staging buffer: payloads are copied there once, so that one write takes all. */
+    /** Makes space for a record in the staging buffer, into which payloads are copied so that one write suffices. */
     private void reserve(int recordBytes) throws IOException {
         if (recordBytes <= staging.remaining()) {
             return;
@@ -221,8 +221,9 @@ final class RecordWriter {
     }
 
     /**
-     * Only whole blocks can bypass the page cache. The first block may begin with synced sectors, which a torn direct
-     * write could destroy (R63). The last block must stay in the page cache, or the next append would read it from disk.
+     * Writes whole blocks with direct I/O, and the partial first and last blocks through the page cache. The first
+     * block may contain synced sectors that a torn direct write could destroy (R63). The last block must stay cached,
+     * or the next append would read it from disk.
      */
     private void writeMostlyDirect(int recordBytes, int blockBytes) throws IOException {
         int from = Math.floorMod(-position, blockBytes);
@@ -243,9 +244,7 @@ final class RecordWriter {
         }
     }
 
-    /**
-     * Where the file has a page already, the file system would read it from the disk before it changed a part of it.
-     */
+    /** Pads the write to a page boundary. A partial write to an existing page would first read it from the disk. */
     private void fillLastPage(long end) {
         int missing = (int) (-end & (PAGE_BYTES - 1));
         if (zeroAhead.reaches(end + missing)) {
@@ -253,7 +252,7 @@ final class RecordWriter {
         }
     }
 
-    /** Removes what a failed write left, so that no stale bytes follow the next one. */
+    /** Rolls back a failed write, so that no stale bytes follow the next record. */
     void takeBack() throws IOException {
         position = startPosition;
         chain = startChain;
@@ -261,7 +260,7 @@ final class RecordWriter {
         segment.file().truncate(position);
     }
 
-    /** What was written becomes part of the segment. */
+    /** Makes the written records visible to readers of the segment. */
     void publish(long lastIndex) {
         points.moveTo(segment.index);
         segment.chain = chain;
@@ -269,7 +268,7 @@ final class RecordWriter {
         segment.endPosition = position;
     }
 
-    /** Points of an append, kept aside until all of it is written. */
+    /** The sparse index points of an append, buffered until the whole append is written. */
     private static final class Points {
         private long[] indexes = new long[64];
         private long[] positions = new long[64];

@@ -12,55 +12,54 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The data folder of one replica: lock, identity, hard state and log, recovered. Opening it decides what is torn and
- * what is damaged (docs/internals/raft-rules.md, 9).
+ * A replica's data directory: its lock, identity, hard state and log. Opening it runs recovery, which distinguishes
+ * torn writes from corruption (docs/internals/raft-rules.md, section 9).
  */
 public interface ReplicaStore extends Closeable {
 
-    /** Made once, when the folder was first used (R36). */
+    /** Returns the UUID that was generated when the store was created (R36). */
     UUID storeUuid();
 
-    /** Empty until the store was adopted into a group. */
+    /** Returns the group UUID, or empty until the store has joined a group. */
     Optional<UUID> groupUuid();
 
-    /** How often the group was recovered by force from the replicas that were left (docs/internals/raft-rules.md, 12). */
+    /** Returns how often the group was forcibly recovered (docs/internals/raft-rules.md, section 12). */
     default long recoveryEpoch() {
         return 0;
     }
 
     HardState hardState();
 
-    /** Durable on return (R1 to R4). */
+    /** Saves the term and vote, which are durable on return (R1 to R4). */
     void saveHardState(HardState state) throws IOException;
 
     /**
-     * Whether the log may hold what was not synced, from now on: then the start of the machine is noted, so that the
-     * next start of the replica knows whether anything may be gone. Else all of it is synced. On the thread that
-     * writes; durable on return.
+     * Enables or disables unsynced log writes. Enabling stores the machine's boot ID, so that the next startup can tell
+     * whether entries may be lost. Disabling fsyncs the log. Writer thread only; durable on return.
      */
     void allowUnsynced(boolean allowed) throws IOException;
 
     RaftLog log();
 
     /**
-     * What the core starts from.
+     * Returns the initial state for the Raft core.
      *
-     * @param appliedIndex durable in the state machine: evidence that everything up to it was committed
+     * @param appliedIndex the index that is durable in the state machine, which proves that it was committed
      */
     RestoredState restored(long appliedIndex) throws IOException;
 
-    /** The membership that {@link #adopt} was given: the group's entry 1, also once the log is trimmed. */
+    /** Returns the group's initial membership, as given to {@link #adopt}, even after entry 1 is trimmed. */
     Optional<Membership> founding();
 
     /**
-     * Makes this empty store a member: writes group UUID and entry 1 (the membership, term 0), durable on return.
-     * Repeating the same adoption is fine.
+     * Joins this empty store to a group by durably writing the group UUID and entry 1 (the membership, in term 0).
+     * Repeating the call with the same membership has no effect.
      *
-     * @throws IllegalStateException if the store belongs to another group or holds entries
+     * @throws IllegalStateException if the store belongs to another group or contains entries
      */
     void adopt(String groupName, Membership membership) throws IOException;
 
-    /** As {@link #adopt(String, Membership)}, into a group that was recovered by force. */
+    /** Like {@link #adopt(String, Membership)}, for a group that was forcibly recovered. */
     default void adopt(String groupName, Membership membership, long recoveryEpoch) throws IOException {
         if (recoveryEpoch != 0) {
             throw new IllegalStateException("this store knows no recovery epochs");
@@ -69,69 +68,67 @@ public interface ReplicaStore extends Closeable {
     }
 
     /**
-     * A snapshot that was published and not yet taken over when the process ended. The log begins after it already; the
-     * state machine must be restored from {@link #snapshotFolder()} before anything else happens, then
-     * {@link #discardSnapshot()} ends it.
+     * Returns the snapshot that was published but not fully installed before the last shutdown. The log is already
+     * adjusted. The caller must first restore the state machine from {@link #snapshotFolder()}, and then call
+     * {@link #discardSnapshot()}.
      */
     Optional<SnapshotManifest> publishedSnapshot();
 
-    /** Where a snapshot is received, and lies until it was taken over. */
+    /** Returns the directory that contains a downloaded snapshot until it is installed. */
     Path snapshotFolder();
 
-    /** Begins to receive a snapshot; deletes what is left of an earlier one. One at a time, any one thread. */
+    /** Starts receiving a snapshot, deleting any earlier one. Only one can be in progress, on a single thread. */
     IncomingSnapshot receiveSnapshot(SnapshotManifest manifest) throws IOException;
 
     /**
-     * Drops the log and begins after the snapshot, which must be published. On the thread that writes; durable on
-     * return, and done again at the next start until {@link #discardSnapshot()}.
+     * Deletes the log and restarts it after the published snapshot. Writer thread only; durable on return. Each startup
+     * repeats this until {@link #discardSnapshot()} is called.
      */
     void resetLog(SnapshotManifest snapshot) throws IOException;
 
     /**
-     * The log goes on; up to the index of the snapshot, which must be published, the membership is the snapshot's,
-     * whatever the log misses. On the thread that writes; durable on return, and done again at the next start until
-     * {@link #discardSnapshot()}.
+     * Keeps the log, and adopts the published snapshot's membership up to its index, even if the log has missing
+     * entries. Writer thread only; durable on return. Each startup repeats this until {@link #discardSnapshot()} is
+     * called.
      */
     void keepLog(SnapshotManifest snapshot) throws IOException;
 
-    /** The snapshot was taken over, or is of no use: deletes it, durably. */
+    /** Durably deletes the snapshot, after it was installed or found to be obsolete. */
     void discardSnapshot() throws IOException;
 
     /**
-     * Begins a file that takes the place of damaged or missing log: {@link RaftLog#patchRanges()}, or one that ends
-     * before {@link RaftLog#firstIndex()}. One at a time, any one thread.
+     * Starts a replacement segment for one of the {@link RaftLog#patchRanges()}, or for a range that ends just before
+     * {@link RaftLog#firstIndex()}. Only one can be in progress, on a single thread.
      *
-     * @param prevTerm of the entry before the range
+     * @param prevTerm the term of the entry before the range
      */
     LogPatch beginPatch(IndexRange range, long prevTerm) throws IOException;
 
     /**
-     * Puts a sealed patch into its place. On the thread that writes; durable on return.
+     * Moves a sealed patch into the log. Writer thread only; durable on return.
      *
-     * @return false if the log changed meanwhile, or the patch does not fit: it is of no use
+     * @return false if the patch is unusable, because the log has changed or the patch does not fit
      */
     boolean insert(LogPatch patch) throws IOException;
 
-    /**
-     * If the segment that is written is damaged, goes on in a new one, so that it can be patched. On the same thread.
-     */
+    /** Rolls to a new segment if the active one is corrupt, so that it can be patched. Writer thread only. */
     void sealDamaged() throws IOException;
 
-    /** Begins to read all that lies at rest. One at a time, any one thread. */
+    /** Starts verifying all stored segments. Only one check can be in progress, on a single thread. */
     StoreCheck beginCheck();
 
     /**
-     * Reads identity, hard state and tail mark back, and rewrites what is not as it should be: all of it is in memory.
-     * On the thread that writes.
+     * Verifies the identity, hard state, tail mark and membership files, and rewrites corrupt ones from memory. Writer
+     * thread only.
      *
-     * @param indexes {@link StoreCheck#badIndexes()}, to be rewritten as well
-     * @return names of the files that were rewritten
+     * @param indexes the {@link StoreCheck#badIndexes()}, which are also rewritten
+     * @return the names of the rewritten files
      */
     List<String> renewSmallFiles(List<String> indexes) throws IOException;
 
-    /** Where the state machine writes a snapshot for others; nothing is there. */
+    /** Returns the path at which the state machine writes a snapshot for peers, after deleting its contents. */
     Path checkpointFolder() throws IOException;
 
-    /** Describes what the state machine wrote to {@link #checkpointFolder()}; reads all of it. */
+    /** Builds the manifest for the snapshot in {@link #checkpointFolder()}, which reads all its files. */
     OutgoingSnapshot offerSnapshot(long index) throws IOException;
 }

@@ -8,10 +8,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a stretch of a segment again, with the bytes that it holds, so that it is durable for certain. A loss of power
- * in the middle may destroy a sector that was durable before: so the bytes are first put into a file of their own, and
- * the next start finishes the work. The same bytes are right for as long as the segment exists, because nothing in it
- * is changed in place. Layout in {@code package-info}.
+ * Rewrites a range of a segment with its current bytes, to make sure that it is durable. A power loss during the
+ * rewrite could destroy a sector that was durable, so the bytes are first saved to a separate file, from which the next
+ * startup finishes the rewrite. That copy never becomes stale, because segments are not modified in place. The layout
+ * is in {@code package-info}.
  */
 final class Rewrite {
 
@@ -20,19 +20,19 @@ final class Rewrite {
     static final String NAME = "rewrite";
     private static final int MAGIC = 0x41524757;
     private static final int HEAD_BYTES = 24;
-    /** Of a stretch that is held in memory and written aside at once. */
+    /** The maximum bytes that are copied and rewritten in one step. */
     private static final int BYTES_MAX = 1 << 20;
 
     private Rewrite() {}
 
-    /** Durable on return. */
+    /** Rewrites the byte range, which is durable on return. */
     static void run(Disk disk, Path folder, Disk.DiskFile file, long epoch, long from, long to) throws IOException {
         ByteBuffer aside = ByteBuffer.allocate(HEAD_BYTES + (int) Math.min(BYTES_MAX, Math.max(0, to - from)) + 4);
         long at = from;
         while (at < to) {
             int wanted = (int) Math.min(BYTES_MAX, to - at);
             aside.clear().position(HEAD_BYTES).limit(HEAD_BYTES + wanted);
-            // The padding after the last record may be missing.
+            // The read may be short, because the padding after the last record may be missing.
             int count = file.readFully(aside, at);
             if (count == 0) {
                 break;
@@ -51,7 +51,7 @@ final class Rewrite {
         try {
             AtomicFile.replace(disk, folder, NAME, bytes);
         } catch (DiskFullException e) {
-            // Better in place than not at all: a full disk must not keep a replica from starting (R35).
+            // Rewrite without a backup copy, because a full disk must not prevent startup (R35).
             log.warn("no space for a temporary copy of the end of the log, rewriting it in place folder={}", folder);
         }
     }
@@ -62,7 +62,9 @@ final class Rewrite {
         file.force();
     }
 
-    /** What an earlier start did not finish; {@link #finish} is called for each segment, then {@link #discard}. */
+    /**
+     * Returns the saved copy of an interrupted rewrite. Call {@link #finish} for each segment, then {@link #discard}.
+     */
     static Optional<ByteBuffer> interrupted(Disk disk, Path folder) throws IOException {
         Path path = folder.resolve(NAME);
         if (!disk.exists(path)) {
@@ -77,7 +79,7 @@ final class Rewrite {
         return whole ? Optional.of(found) : Optional.empty();
     }
 
-    /** If it is this segment's. */
+    /** Completes the interrupted rewrite if it belongs to the segment with this epoch. */
     static void finish(ByteBuffer interrupted, Disk.DiskFile file, long epoch) throws IOException {
         long at = interrupted.getLong(12);
         int count = interrupted.getInt(20);

@@ -10,16 +10,16 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
 /**
- * Tells a full disk from a broken one. Java hands on the text of an error of the system, not its number, and the text
- * is in the language of the machine. So the text is learned from a device that is always full; where it does not help
- * (another system, a quota), one more block is written to see what happens.
+ * Distinguishes a full disk from other I/O errors. Java reports only the localized error text, not the error number, so
+ * the expected text is learned by writing to /dev/full. If that does not match, as on other systems or with a quota, a
+ * test block is written.
  */
 final class RoomCheck {
 
     private static final Path FULL_DEVICE = Path.of("/dev/full");
     private static final int BLOCK_BYTES = 4096;
 
-    /** The next start deletes it if this process dies over it. */
+    /** The name of the test file. If the process dies during the test, the next startup deletes it. */
     private static final String TRIAL = "trial" + Segment.SUFFIX + AtomicFile.ASIDE;
 
     private final Optional<String> fullText;
@@ -33,9 +33,9 @@ final class RoomCheck {
     }
 
     /**
-     * Whether the failure means that there is no room.
+     * Returns whether the failure means that the disk is full.
      *
-     * @param folder on the file system that refused, and writable
+     * @param folder a writable directory on the file system that failed
      */
     boolean isMissing(IOException failure, Path folder) {
         if (failure instanceof DiskFullException) {
@@ -45,7 +45,7 @@ final class RoomCheck {
         return text.isPresent() && (text.equals(fullText) || text.equals(failureOfOneMoreBlock(folder)));
     }
 
-    /** A file can be made, and not one block be written to it: only room is missing. */
+    /** Returns the error text if a file can be created but not written to, which indicates a full disk. */
     private static Optional<String> failureOfOneMoreBlock(Path folder) {
         Path trial = folder.resolve(TRIAL);
         try {

@@ -11,9 +11,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a scan of a sealed segment would find, beside it in a file of its own, so that opening a large log needn't scan.
- * A cache and no evidence: if it is missing, fails its checksum or doesn't fit the segments around it, they are
- * scanned.
+ * The index file of a sealed segment, which caches the result of scanning it to speed up startup. The segment is
+ * scanned if the file is missing, fails its checksum, or does not match the adjacent segments.
  */
 record SealedIndex(
         long epoch,

@@ -8,8 +8,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One file of the log. Closed once the log dropped it and the last reader released it. Readers and writers acquire it
- * first: otherwise it may rest, without a file descriptor.
+ * One reference-counted segment file of the log. Readers and the writer must acquire it before use, because an unused
+ * segment may have its file closed. It is closed permanently once the log has dropped it and the last reader has
+ * released it.
  */
 final class Segment {
 
@@ -21,32 +22,32 @@ final class Segment {
     final SegmentHeader header;
     final SegmentIndex index;
 
-    /** The position after the last record. Written by the writer. */
+    /** The position after the last record. Updated by the writer thread. */
     volatile long endPosition;
-    /** Highest index in the segment. Written by the writer. */
+    /** The highest index in the segment. Updated by the writer thread. */
     volatile long lastIndex;
-    /** Checksum of the last record's head. Writer only. */
+    /** The checksum of the last record header. Writer thread only. */
     int chain;
 
-    /** Truncations in this segment. Written by the writer. */
+    /** The truncations in this segment. Updated by the writer thread. */
     volatile Batch.Cuts cuts = Batch.Cuts.NONE;
 
-    /** The log itself counts as this many users, more than there can be readers. */
+    /** The weight of the log's own reference, which exceeds any possible number of readers. */
     private static final int LOG = 1 << 24;
 
-    /** How many have acquired it, and the log. */
+    /** The reference count: the current users, plus {@link #LOG} until the log drops the segment. */
     private final AtomicInteger users = new AtomicInteger(LOG);
 
-    /** Instead of the number of users, while the file is being closed or opened. */
+    /** The value of the reference count while the file is being opened or closed. */
     private static final int BUSY = -1;
 
-    /** Replaced only by the thread that set {@link #BUSY}. */
+    /** The open file, or null. Only the thread that set {@link #BUSY} replaces it. */
     private volatile Disk.@Nullable DiskFile file;
 
-    /** When it was read last, in turns of {@link OpenSegments}. */
+    /** The logical time of the last read, as counted by {@link OpenSegments}. */
     volatile long usedAt = OpenSegments.NEVER;
 
-    /** Rests until it is acquired. */
+    /** Creates a segment whose file is opened when it is first acquired. */
     Segment(Disk disk, Path path, SegmentHeader header, SegmentIndex index) {
         this.disk = disk;
         this.path = path;
@@ -58,7 +59,7 @@ final class Segment {
         return String.format(Locale.ROOT, "%020d", firstIndex);
     }
 
-    /** First index of the file with that name, if it is a segment. */
+    /** Parses the first index from a segment's file name. Returns empty for other files. */
     static Optional<Long> firstIndex(String fileName) {
         if (fileName.length() != 20 + SUFFIX.length() || !fileName.endsWith(SUFFIX)) {
             return Optional.empty();
@@ -74,7 +75,7 @@ final class Segment {
         return header.firstIndex();
     }
 
-    /** What the next segment says about this one. */
+    /** Returns the description of this segment for the next segment's header. */
     SegmentHeader.Predecessor asPredecessor() {
         return new SegmentHeader.Predecessor(header.epoch(), chain, cuts);
     }
@@ -87,7 +88,7 @@ final class Segment {
         return name(firstIndex()) + INDEX_SUFFIX;
     }
 
-    /** Of an acquired segment. */
+    /** Returns the open file. The segment must be acquired. */
     Disk.DiskFile file() {
         Disk.DiskFile current = file;
         if (current == null) {
@@ -96,12 +97,12 @@ final class Segment {
         return current;
     }
 
-    /** Has descriptors of the system. */
+    /** Returns whether the segment currently uses file descriptors. */
     boolean isOpen() {
         return file != null;
     }
 
-    /** False if the segment is gone, or its file. */
+    /** Takes a reference and opens the file if necessary. Returns false if the segment or its file is gone. */
     boolean acquire() throws IOException {
         while (true) {
             int count = users.get();
@@ -115,7 +116,7 @@ final class Segment {
                     if (file != null) {
                         return true;
                     }
-                    release(); // It was closed a moment ago.
+                    release(); // The file was closed concurrently, so retry.
                 }
             } else if (users.compareAndSet(count, BUSY)) {
                 return open(count);
@@ -139,7 +140,7 @@ final class Segment {
         }
     }
 
-    /** Closes the file until the segment is acquired again; does nothing if it is in use. */
+    /** Closes the file until the segment is acquired again. Does nothing if the segment is in use. */
     void rest() throws IOException {
         if (!users.compareAndSet(LOG, BUSY)) {
             return;
@@ -160,7 +161,7 @@ final class Segment {
         }
     }
 
-    /** The log dropped it, and no reader is left or can come. */
+    /** Returns whether the log has dropped the segment and all readers have released it. */
     boolean isClosed() {
         return users.get() == 0;
     }
@@ -169,7 +170,7 @@ final class Segment {
         leave(1);
     }
 
-    /** The log no longer needs it. */
+    /** Releases the log's own reference. */
     void drop() throws IOException {
         leave(LOG);
     }

@@ -8,7 +8,7 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The reading of one segment as far as it was written when the reading began. Keeps the segment from being closed. */
+/** An incremental verification of one segment, up to its end at the start of the check. Keeps the segment open. */
 final class SegmentCheck implements Closeable {
 
     private static final Logger log = LoggerFactory.getLogger(SegmentCheck.class);
@@ -18,16 +18,20 @@ final class SegmentCheck implements Closeable {
     private final SegmentScan scan;
     private boolean done;
 
-    /** @param acquired from now on this check's to release */
+    /**
+     * Starts a check.
+     *
+     * @param acquired an acquired segment, which {@link #close} releases
+     */
     SegmentCheck(Segment acquired) {
         this.segment = acquired;
-        // In this order: the end may already include a later truncation, never the other way round.
+        // Read the truncations before the end position, so that any truncation in between is detected later.
         this.cutsBefore = acquired.cuts;
         this.scan = scanOf(acquired);
     }
 
     static SegmentScan scanOf(Segment segment) {
-        // In this order: the writer moves the end last, so all entries up to this index lie before that end.
+        // Read the index first: the writer updates the end position last, so it covers all entries up to this index.
         long last = segment.lastIndex;
         long end = segment.endPosition;
         return new SegmentScan(
@@ -38,7 +42,7 @@ final class SegmentCheck implements Closeable {
                 0);
     }
 
-    /** What a finished reading found, lost entries at the end included. */
+    /** Returns the corruption that a finished scan found, including entries lost at the end. */
     static List<Damage> found(Segment segment, SegmentScan scan) {
         List<Damage> found = new ArrayList<>(scan.damage);
         if (scan.lostTo() > scan.lastIndex()) {
@@ -60,12 +64,12 @@ final class SegmentCheck implements Closeable {
         return done;
     }
 
-    /** Whether the segment is still what was read. */
+    /** Returns whether the segment has not been truncated since the check started. */
     boolean isCurrent() {
         return segment.cuts.equals(cutsBefore);
     }
 
-    /** Returns the bytes that were read. */
+    /** Verifies about {@code bytesMax} more bytes, and returns the number of bytes read. */
     long step(int bytesMax) throws IOException {
         long before = scan.position();
         while (!done && scan.position() - before < bytesMax) {
@@ -74,7 +78,7 @@ final class SegmentCheck implements Closeable {
         return scan.position() - before;
     }
 
-    /** Both copies of the header and all trailers are there. */
+    /** Returns whether both header copies and all record trailers are intact. */
     boolean isSpareWhole() {
         try {
             return !scan.trailerLost() && SegmentHeader.copiesWhole(segment.file());

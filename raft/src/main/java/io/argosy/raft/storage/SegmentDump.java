@@ -7,33 +7,30 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Reads one segment file as it lies there, for people; needs no store and changes nothing. */
+/** Lists the raw contents of one segment file for diagnostic tools. Needs no open store and changes nothing. */
 public final class SegmentDump {
 
-    /** One thing found in the file, in order of position. */
+    /** An item found in the file. Items are reported in file order. */
     public sealed interface Item {
         long position();
     }
 
-    /** The head of the segment. */
+    /** The segment header. */
     public record Segment(long position, long firstIndex, long epoch, long prevTerm) implements Item {}
 
-    /** A record's head; its entries follow. */
+    /** A record header, which is followed by the record's entries. */
     public record RecordHead(long position, long firstIndex, long lastIndex, long term, int bytes) implements Item {}
 
-    /** Entries from this index on, written before, count no longer. */
+    /** A truncation record, which invalidates the earlier entries at and after the index. */
     public record Truncation(long position, long fromIndex) implements Item {}
 
-    /** @param entry whole and undamaged */
+    /** An intact log entry. */
     public record Found(long position, Entry entry) implements Item {}
 
-    /** Something that is neither whole nor zero. */
+    /** Corrupt data that is neither a valid record nor zeros. */
     public record Damaged(long position, String detail) implements Item {}
 
-    /**
-     * No record begins from here to the end of the file, and not all is zero: a write that was torn or is damaged, or
-     * what the file held before it was used again.
-     */
+    /** Non-zero data after the last record: a torn or corrupt write, or the old contents of a reused file. */
     public record Rest(long position) implements Item {}
 
     private static final int WINDOW_BYTES = 1 << 20;
@@ -49,7 +46,7 @@ public final class SegmentDump {
         this.end = file.sizeBytes();
     }
 
-    /** Hands everything in the file to the sink. */
+    /** Passes every item in the file to the sink. */
     public static void read(Disk disk, Path file, Consumer<Item> sink) throws IOException {
         try (Disk.DiskFile open = disk.open(file, false)) {
             new SegmentDump(open, sink).run();
@@ -140,7 +137,7 @@ public final class SegmentDump {
         return end;
     }
 
-    /** Zeros at the end are space that was prepared ahead. */
+    /** Returns whether the range contains only zeros, as preallocated space does. */
     private boolean isZero(long from, long to) throws IOException {
         for (long at = from; at < to; at += WINDOW_BYTES) {
             ByteBuffer bytes = load(at, (int) Math.min(WINDOW_BYTES, to - at));

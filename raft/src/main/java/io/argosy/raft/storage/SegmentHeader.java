@@ -7,37 +7,37 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * What a segment says about itself, twice, so that one rotten page does not make the whole segment unreadable.
+ * The header of a segment file. It is stored twice, so that one corrupt page does not make the segment unreadable.
  *
- * @param epoch drawn at random when the segment was made; part of every checksum inside it
- * @param prevTerm term of the entry before the first index
- * @param before the segment before it
- * @param config the membership as of the entry before the first index
+ * @param epoch a random number chosen when the segment was created, which seeds all its record checksums
+ * @param prevTerm the term of the entry before the first index
+ * @param before the previous segment
+ * @param config the membership in effect before the first index
  */
 record SegmentHeader(long epoch, long firstIndex, long prevTerm, Predecessor before, Optional<ConfigAt> config) {
 
     /**
-     * The end of the segment before, as it was when this one was made.
+     * The state of the previous segment at the time when this segment was created.
      *
-     * @param epoch 0 if there is none
-     * @param chain checksum of its last record
-     * @param cuts truncations in it
+     * @param epoch the previous segment's epoch, or 0 if there is none
+     * @param chain the checksum of its last record header
+     * @param cuts its truncations
      */
     record Predecessor(long epoch, int chain, Batch.Cuts cuts) {
         static final Predecessor NONE = new Predecessor(0, 0, Batch.Cuts.NONE);
-        /** Of a segment that was written as a whole to take the place of a damaged or missing one. */
+        /** Marks a segment that was written in one piece to replace a corrupt or missing segment. */
         static final Predecessor WRITTEN_WHOLE = new Predecessor(0, 0, Batch.Cuts.UNKNOWN);
     }
 
     static final int COPY_BYTES = 4096;
-    /** Where the first record starts. */
+    /** The size of both header copies, which is the position of the first record. */
     static final int BYTES = 2 * COPY_BYTES;
 
     private static final int MAGIC = 0x41524753;
     private static final int VERSION = 1;
     private static final int FIXED_BYTES = 4 + 4 + 8 + 8 + 8 + 8 + 4 + Batch.Cuts.BYTES + 8 + 4;
 
-    /** Not written entry by entry, so that it was durable before it had its name. */
+    /** Returns whether this is a replacement segment, which was fully durable before it was renamed into place. */
     boolean writtenWhole() {
         return before.equals(Predecessor.WRITTEN_WHOLE);
     }

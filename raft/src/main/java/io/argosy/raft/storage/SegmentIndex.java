@@ -4,12 +4,12 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * Where entries lie in one segment: a point at least every {@link #POINT_BYTES}. A point leads to an entry or to the
- * head of a record; after it follow all entries in order up to the next <em>break</em>, an index whose predecessor does
- * not lie directly before it because something was truncated or is damaged.
+ * A sparse index from log index to file position in one segment, with a point about every {@link #POINT_BYTES}. A point
+ * refers to an entry or a record header. The entries after it are consecutive up to the next <em>break</em>, which is
+ * an index that does not directly follow its predecessor in the file, because of a truncation or corruption.
  *
- * <p>The methods lock: the writer adds a point every few hundred entries and readers search it, which no queue could
- * make cheaper.
+ * <p>The methods are synchronized. The writer adds a point only every few hundred entries, so a queue would not be
+ * cheaper.
  */
 final class SegmentIndex {
 
@@ -21,10 +21,10 @@ final class SegmentIndex {
     private long[] breaks = new long[0];
 
     /**
-     * Where to start reading, and the index before which to stop.
+     * The result of a lookup: the index and position at which to start reading, and the index before which to stop.
      *
-     * @param nextIndex of the next known place
-     * @param nextPosition the entry that was looked for ends before it
+     * @param nextIndex the index of the next point
+     * @param nextPosition the position of the next point, before which the requested entry ends
      */
     record Place(long index, long position, long endIndex, long nextIndex, long nextPosition) {}
 
@@ -41,14 +41,14 @@ final class SegmentIndex {
         positions[count++] = position;
     }
 
-    /** Adds a point unless the one before is near. */
+    /** Adds a point unless the previous point is less than {@link #POINT_BYTES} away. */
     synchronized void offer(long index, long position) {
         if (count == 0 || position - positions[count - 1] >= POINT_BYTES) {
             add(index, position);
         }
     }
 
-    /** The index lies, or will lie, at the position, whatever is before it. */
+    /** Records a break: the index is at the given position, regardless of the preceding bytes. */
     synchronized void breakAt(long index, long position) {
         if (breaks.length == 0 || breaks[breaks.length - 1] < index) {
             breaks = Arrays.copyOf(breaks, breaks.length + 1);
@@ -57,7 +57,7 @@ final class SegmentIndex {
         add(index, position);
     }
 
-    /** Forgets the index and everything after it; what is added next starts at the position. */
+    /** Removes the points at and after the index. The next entry will be written at the given position. */
     synchronized void truncateFrom(long index, long nextPosition) {
         while (count > 0 && indexes[count - 1] >= index) {
             count--;
@@ -70,7 +70,7 @@ final class SegmentIndex {
         breakAt(index, nextPosition);
     }
 
-    /** Takes over the breaks that a scan of the same segment found, and where to go on after them. */
+    /** Merges the breaks, with their positions, that a scan of the same segment found. */
     void learn(SegmentIndex scanned) {
         long[][] found = scanned.copy();
         for (long index : found[2]) {

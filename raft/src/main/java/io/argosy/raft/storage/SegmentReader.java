@@ -7,20 +7,18 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Reads a run of entries from one segment; every entry passes both of its checksums and carries the index asked for.
- */
+/** Reads entries from one segment, and verifies both checksums and the index of each entry. */
 final class SegmentReader {
 
     private static final int FIRST_READ_BYTES_MIN = SegmentIndex.POINT_BYTES;
 
-    /** A trailer, its padding and a head. */
+    /** The maximum bytes between the entries of two records: a trailer, padding and a record header. */
     private static final int EDGE_BYTES_MAX = Batch.TRAILER_BYTES + Batch.SECTOR_BYTES + Batch.HEAD_BYTES;
 
-    /** Entries that lie this far apart are read together, with what lies between them. */
+    /** Entries up to this far apart are fetched with a single read. */
     private static final long GAP_BYTES_MAX = 64 << 10;
 
-    /** To the next known place: longer ways are looked at more closely. */
+    /** The distance between index points above which entry headers are scanned to locate an entry exactly. */
     private static final long COARSE_BYTES = 4L * SegmentIndex.POINT_BYTES;
 
     private static final int WINDOW_BYTES = 16 << 10;
@@ -29,20 +27,24 @@ final class SegmentReader {
     private final boolean active;
     private String problem = "";
 
-    /** @param active entries are still appended to the segment */
+    /**
+     * Creates a reader.
+     *
+     * @param active whether the segment is still being appended to
+     */
     SegmentReader(Segment segment, boolean active) {
         this.segment = segment;
         this.active = active;
     }
 
-    /** Why the last read came back empty. */
+    /** Returns the reason why the last read returned no entries. */
     String problem() {
         return problem;
     }
 
-    /** Empty if the first entry is damaged. The entries share one buffer. */
+    /** Reads consecutive entries into one shared buffer. Returns an empty list if the first entry is corrupt. */
     List<Entry> read(long fromIndex, int bytesMax, List<Damage> damage) throws IOException {
-        // In this order: the index may already know more than the end.
+        // Read the bounds before the sparse index, which may already be ahead of them.
         long lastIndex = segment.lastIndex;
         long end = segment.endPosition;
         SegmentIndex.Place place = segment.index.locate(fromIndex);
@@ -99,14 +101,14 @@ final class SegmentReader {
     }
 
     /**
-     * Entries at ascending indexes, as many from the first on as are in this segment, have room and are whole; perhaps
-     * none. Their payloads are views of the room.
+     * Reads the entries at the ascending indexes, stopping at the first that is outside this segment, does not fit into
+     * the buffer, or is corrupt. The result may be empty. The payloads are views of the buffer.
      */
     List<Entry> read(long[] indexes, int from, int to, ByteBuffer room, List<Damage> damage) throws IOException {
-        // In this order: the index may already know more than the end.
+        // Read the bounds before the sparse index, which may already be ahead of them.
         long lastIndex = segment.lastIndex;
         long end = segment.endPosition;
-        // A writer would wait for reads past the page cache.
+        // Direct reads of the active segment would block the writer.
         Disk.Source source = active ? segment.file() : segment.file()::readOnce;
         List<Entry> result = new ArrayList<>(Math.min(to - from, 64));
         int next = from;
@@ -134,7 +136,7 @@ final class SegmentReader {
                 if (!result.isEmpty()) {
                     break;
                 }
-                // A long way to the next known place: as many as come whole.
+                // The next index point is beyond the buffer, so return only the entries that fit completely.
                 groupEnd = place.position() + room.remaining();
                 while (groupTo < to && indexes[groupTo] < endIndex) {
                     groupTo++;
@@ -155,8 +157,8 @@ final class SegmentReader {
     }
 
     /**
-     * A log that was opened again knows where records begin, not where their entries do. Goes from head to head,
-     * without what lies between them, as near to the index as that is worth it.
+     * Locates an entry exactly by skipping from header to header, if the index points are far apart. After a restart,
+     * the sparse index may have only the positions of records, not of their entries.
      */
     private SegmentIndex.Place near(SegmentIndex.Place place, long index, long end) throws IOException {
         long stop = Math.min(end, place.nextPosition());
@@ -192,10 +194,10 @@ final class SegmentReader {
                 break;
             }
         }
-        return place; // Something is wrong: the read from there finds out what.
+        return place; // The scan failed. A full read from the index point will identify the problem.
     }
 
-    /** Adds the wanted entries in the buffer up to the first that is not whole. */
+    /** Adds the requested entries from the buffer, stopping at the first incomplete or corrupt entry. */
     private static void pick(
             ByteBuffer buffer,
             SegmentIndex.Place place,
@@ -234,7 +236,7 @@ final class SegmentReader {
         return buffer.flip();
     }
 
-    /** A place that cannot be read becomes zeros, and costs only the entries that lie there. */
+    /** Fills the buffer. Unreadable pages become zeros, so that only the entries in them are lost. */
     private static void fill(ByteBuffer buffer, Disk.Source source, long position) throws IOException {
         try {
             source.readFully(buffer, position);
@@ -244,8 +246,8 @@ final class SegmentReader {
     }
 
     /**
-     * Heads and trailers of records begin with a negative number, entries do not; after a trailer comes padding. What
-     * is not whole in the buffer stays, for {@link #frameBytes} to ask for more.
+     * Skips record headers, trailers and padding. Unlike entries, headers and trailers start with a negative number. An
+     * incomplete one stays in the buffer, so that {@link #frameBytes} requests more data.
      */
     private static int skipRecordEdges(ByteBuffer buffer, long at) {
         int start = buffer.position();
@@ -266,7 +268,7 @@ final class SegmentReader {
         return buffer.position() - start;
     }
 
-    /** Bytes of the frame at the buffer's position, as far as its unchecked length can be believed. */
+    /** Returns the size of the frame at the buffer's position, based on its unverified length field. */
     private static int frameBytes(ByteBuffer buffer) {
         if (buffer.remaining() < Entry.HEADER_BYTES) {
             return EDGE_BYTES_MAX;

@@ -15,26 +15,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads a segment from its first record to its end and tells what is there, what is damaged and what was never
- * finished. The table, at the first record that is not whole (docs/internals/raft-rules.md, 9):
+ * Scans a segment's records to find its valid entries, corruption and torn writes. An invalid record is classified as
+ * follows (docs/internals/raft-rules.md, section 9):
  *
  * <ol>
- *   <li>something proves that its place was durable once (a later record that says so, the tail mark, a later segment):
- *       damaged; keep its indexes, go on after it;
- *   <li>no proof, but its trailer is whole, so it may have been acknowledged: damaged as well;
- *   <li>neither: a torn write, never acknowledged; the log ends here.
+ *   <li>A later record, the tail mark or a later segment proves that it was once durable. It is corrupt: its indexes
+ *       are kept, and the scan continues after it.
+ *   <li>There is no such proof, but its trailer is intact, so it may have been acknowledged. It also counts as corrupt.
+ *   <li>Otherwise it is a torn write that was never acknowledged, and the log ends there.
  * </ol>
  */
 final class SegmentScan {
 
     private static final Logger log = LoggerFactory.getLogger(SegmentScan.class);
 
-    /** Read at once while hopping from head to head. */
+    /** The read size while skipping from one record header to the next. */
     private static final int HOP_BYTES = 4096;
 
     /**
-     * The search for records after one that is not whole ends where none begins for so many bytes: a file that was used
-     * before holds older ones up to its end. Above the largest record, of which one may be lost.
+     * How far to search for another record after an invalid one. The limit is needed because a reused file is full of
+     * old data. It exceeds the largest record, so that one lost record can be skipped.
      */
     private static final long SEARCH_BYTES = 64L << 20;
 
@@ -50,9 +50,9 @@ final class SegmentScan {
     final List<TermStart> terms = new ArrayList<>();
     final List<ConfigAt> configs = new ArrayList<>();
     final List<Damage> damage = new ArrayList<>();
-    /** Of these the head of the record, or its trailer, tells the term for certain. */
+    /** The corrupt ranges whose term is known for certain from the record's header or trailer. */
     final List<Damage> termsKnown = new ArrayList<>();
-    /** Of these nothing proves that they were ever durable; they may have been acknowledged all the same. */
+    /** The corrupt ranges that are not proven to have been durable. They may still have been acknowledged. */
     final List<Damage> doubtful = new ArrayList<>();
 
     private long position = SegmentHeader.BYTES;
@@ -64,9 +64,9 @@ final class SegmentScan {
     private long lostTo;
 
     /**
-     * File and its name in messages.
+     * The file to scan, and its name for messages.
      *
-     * @param proven all of it was durable once, so that a page that cannot be read is one more that is damaged
+     * @param proven whether the whole file was once durable, so that an unreadable page counts as corruption
      */
     record ScannedFile(Disk.DiskFile file, String name, boolean proven) {
         ScannedFile(Disk.DiskFile file, String name) {
@@ -75,19 +75,21 @@ final class SegmentScan {
     }
 
     /**
-     * What is known from outside.
+     * Evidence from outside the segment of how much of it was durable.
      *
-     * @param syncedTo everything before this position was durable
-     * @param lastIndex last index at that position; 0 if unknown
-     * @param cuts truncations before that position
+     * @param syncedTo the position before which everything was durable
+     * @param lastIndex the last index at that position, or 0 if it is unknown
+     * @param cuts the truncations before that position
      */
     record Proof(long syncedTo, long lastIndex, Batch.Cuts cuts) {
         static final Proof NONE = new Proof(0, 0, Batch.Cuts.UNKNOWN);
     }
 
     /**
-     * @param end where to stop: the file's size, or less
-     * @param bodiesFrom records that end before it are hopped over by their heads; reads check them later
+     * Creates a scan that starts at the first record.
+     *
+     * @param end the position at which to stop, at most the file size
+     * @param bodiesFrom the position before which only record headers are read; later reads verify those bodies
      */
     SegmentScan(ScannedFile at, SegmentHeader header, Proof proof, long end, long bodiesFrom) {
         this.at = at;
@@ -101,7 +103,7 @@ final class SegmentScan {
         index.add(nextIndex, position);
     }
 
-    /** The position after the last record. */
+    /** Returns the position after the last scanned record. */
     long position() {
         return position;
     }
@@ -118,29 +120,29 @@ final class SegmentScan {
         return cuts;
     }
 
-    /** The last record truncates; segments that follow and don't chain to it are leftovers. */
+    /** Returns whether the last record is a truncation. Later segments that do not chain to it are obsolete. */
     boolean endsWithTruncation() {
         return endsWithTruncation;
     }
 
-    /** Indexes after {@link #lastIndex()} up to this one were durable and are gone, with nothing after them. */
+    /** Returns the last index of the once-durable entries that are missing after {@link #lastIndex()}, or 0. */
     long lostTo() {
         return lostTo;
     }
 
-    /** A record lost its trailer, but nothing else. */
+    /** Returns whether some record has a corrupt trailer but is otherwise intact. */
     boolean trailerLost() {
         return trailerLost;
     }
 
     SegmentScan run() throws IOException {
         while (next()) {
-            // All in the condition.
+            // The loop condition does the work.
         }
         return this;
     }
 
-    /** Reads one record; false if it was the last. */
+    /** Scans one record. Returns false at the end of the segment. */
     boolean next() throws IOException {
         Optional<Batch> batch = position + Batch.OVERHEAD_BYTES <= end ? head(position) : Optional.empty();
         if (batch.isEmpty() || !follows(batch.get())) {
@@ -179,7 +181,7 @@ final class SegmentScan {
     private boolean truncate(Batch batch) {
         forgetWhatHiddenCutsDropped(batch.cuts(), 1);
         cuts = batch.cuts();
-        // The log may have lost its end before this truncation shortened what was left of it.
+        // Entries before the truncation point may already have been lost.
         damaged(batch.firstIndex() - 1, "lost before the truncation at position " + position);
         nextIndex = Math.max(nextIndex, batch.firstIndex());
         forgetFrom(batch.firstIndex(), position + batch.recordBytes());
@@ -239,7 +241,7 @@ final class SegmentScan {
         if (!bad.isEmpty()) {
             boolean synced = synced(batch.recordBytes());
             if (!trailer && !synced) {
-                return false; // a torn write
+                return false; // A torn write.
             }
             if (!synced) {
                 doubtful.addAll(bad);
@@ -247,23 +249,23 @@ final class SegmentScan {
             damage.addAll(bad);
             termsKnown.addAll(bad);
         }
-        // Not of a torn record: other entries will lie there.
+        // Index the record only now that it is known not to be torn, because other entries would overwrite it.
         place(batch, frames);
         configs.addAll(found);
         term(batch.firstIndex(), batch.term());
         passed(batch);
         trailerLost |= bad.isEmpty() && !trailer;
         if (!followed || !trailer) {
-            // A reader that comes from an earlier position would not find the next record.
+            // A reader that starts at an earlier position could not find the next record without this break.
             index.breakAt(nextIndex, position);
         }
         return true;
     }
 
     /**
-     * Checks every entry; false if they could not be followed to the end.
+     * Verifies every entry of the record. Returns false if the entries could not be parsed to the end.
      *
-     * @param frames gets the positions of those that could
+     * @param frames receives the positions of the entries that were parsed
      */
     private boolean body(Batch batch, List<Damage> bad, List<ConfigAt> found, List<Long> frames) throws IOException {
         long bodyStart = position + Batch.HEAD_BYTES;
@@ -322,7 +324,7 @@ final class SegmentScan {
         }
     }
 
-    /** Is there proof that the bytes from the current position on, at least some, were durable once? */
+    /** Returns whether there is proof that at least some bytes after the current position were once durable. */
     private boolean synced(long skipBytes) throws IOException {
         return proof.syncedTo() > position || behind(position + skipBytes).syncedTo() > position;
     }
@@ -342,7 +344,7 @@ final class SegmentScan {
                 position += trailer.recordBytes();
                 index.breakAt(nextIndex, position);
             } else {
-                // The damaged record was a truncation, its trailer says to where.
+                // The corrupt record was a truncation, and its trailer has the index.
                 position += trailer.recordBytes();
                 forgetFrom(trailer.lastIndex() + 1, position);
                 cuts = cuts.and(nextIndex);
@@ -377,7 +379,7 @@ final class SegmentScan {
         return false;
     }
 
-    /** A truncation that is damaged or lost itself leaves entries standing that are no longer true. */
+    /** Discards the entries that a corrupt or lost truncation record may have invalidated. */
     private void forgetWhatHiddenCutsDropped(Batch.Cuts known, int seenNext) {
         if (known.count() - seenNext > cuts.count() && known.lowestIndex() < nextIndex) {
             forgetFrom(Math.max(known.lowestIndex(), header.firstIndex()), position);
@@ -385,18 +387,19 @@ final class SegmentScan {
     }
 
     /**
-     * What follows a position.
+     * The result of searching for records after a position.
      *
-     * @param ownTrailer a trailer whose record starts at the current position
-     * @param first the first whole head, at {@code firstPosition}
-     * @param syncedTo the highest position before which everything was durable, as the heads tell
+     * @param ownTrailer the trailer of the record that starts at the current position
+     * @param first the first intact record header, which is at {@code firstPosition}
+     * @param syncedTo the highest position before which everything was durable, according to the headers found
      */
     private record Behind(
             Optional<Batch.Trailer> ownTrailer, Optional<Batch> first, long firstPosition, long syncedTo) {}
 
     /**
-     * Checksums are seeded with epoch and place, so what is found here was written as a record at this very place.
-     * Should those of an older life of the file pass by chance, their indexes were trimmed before this segment began.
+     * Searches for record headers and trailers after a position. Their checksums are seeded with the epoch and
+     * position, so a match was written as a record at exactly that position. Old records in a reused file that match by
+     * chance are excluded, because their indexes precede this segment.
      */
     private Behind behind(long from) throws IOException {
         Optional<Batch.Trailer> own = Optional.empty();
@@ -441,7 +444,7 @@ final class SegmentScan {
         return new Behind(own, first, firstPosition, syncedTo);
     }
 
-    /** A stretch of the file in memory. */
+    /** A buffered range of the file. */
     private static final class Window {
 
         static final int BYTES = 1 << 20;
@@ -463,7 +466,7 @@ final class SegmentScan {
             readAheadBytes = bytes;
         }
 
-        /** A buffer that holds the range, at {@link #offset}; valid until the next call. */
+        /** Returns a buffer that contains the range at {@link #offset}. It is valid until the next call. */
         ByteBuffer bytes(long position, int count) throws IOException {
             if (position < start || position + count > start + length) {
                 if (count > buffer.capacity()) {
@@ -472,7 +475,7 @@ final class SegmentScan {
                 buffer.clear().limit((int) Math.min(Math.max(count, readAheadBytes), end - position));
                 start = position;
                 length = read(position);
-                // Beyond the end of a file that is shorter than it was: zeros, which no checksum accepts.
+                // If the file has shrunk, pad with zeros, which fail every checksum.
                 while (length < count) {
                     buffer.put(length++, (byte) 0);
                 }

@@ -21,20 +21,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The log in segments.
+ * The {@link RaftLog}, stored as a sequence of segment files.
  *
- * <p>For maintainers. The writer's thread owns everything that is not volatile; readers see the volatile lists, which
- * are replaced and never changed, and {@link SegmentIndex}, which locks. Truncation appends a record that says so; no
- * byte of a segment is changed in place, except that a torn tail is cut off before anything is written there. A reader
- * that was overtaken by a truncation sees {@link #truncations} move and starts again. Files are dropped only after the
- * tail mark, or the truncation record in an older segment, made the drop durable: so a file that is missing is damage,
- * and one that is there though it should not be is a leftover.
+ * <p>The writer thread owns all non-volatile fields. Readers use the volatile copy-on-write lists and the synchronized
+ * {@link SegmentIndex}. A truncation appends a truncation record. Segments are never modified in place, except that a
+ * torn tail is cut off before the next write. A reader that races with a truncation sees {@link #truncations} change,
+ * and retries.
+ *
+ * <p>A file is deleted only after the tail mark, or a truncation record in an older segment, has made its removal
+ * durable. A missing file therefore means corruption, and an unexpected file can be deleted.
  */
 final class SegmentedLog implements RaftLog {
 
     private static final Logger log = LoggerFactory.getLogger(SegmentedLog.class);
 
-    /** Unsynced bytes are counted in 31 bits on disk. */
+    /** A record header stores the unsynced byte count in 31 bits. */
     private static final int UNSYNCED_BYTES_MAX = 1 << 30;
 
     private final Disk disk;
@@ -56,7 +57,7 @@ final class SegmentedLog implements RaftLog {
     private volatile long lastIndex;
     private volatile long truncations;
     private volatile ZeroAhead zeroAhead;
-    /** What the tail mark should say; the file may be older. */
+    /** The current tail mark. The file on disk may be older. */
     private volatile TailMark mark;
 
     private volatile boolean markSaved;
@@ -89,20 +90,20 @@ final class SegmentedLog implements RaftLog {
         this.mark = currentMark();
     }
 
-    /** Where segments are made, and of what. */
+    /** The directory, settings and spare files from which segments are created. */
     record LogFiles(Disk disk, Path folder, long segmentBytes, LongSupplier epochs, Spares spares) {}
 
-    /** Makes an empty log; the caller makes sure that none is there. */
+    /** Creates an empty log. The caller must ensure that no log exists. */
     static SegmentedLog create(LogFiles files) throws IOException {
         return createBehind(files, 0, 0, SegmentHeader.Predecessor.NONE, Optional.empty());
     }
 
     /**
-     * Makes an empty log that begins after an index, in place of whatever files of a log are in the folder. Not atomic:
-     * after a crash in the middle it must be done again.
+     * Creates an empty log that starts after an index, replacing any log files in the directory. This is not atomic,
+     * and must be repeated after a crash.
      *
-     * @param term of the entry at the index
-     * @param config the membership as of the index
+     * @param term the term of the entry at the index
+     * @param config the membership in effect at the index
      */
     static SegmentedLog createBehind(
             LogFiles files, long index, long term, SegmentHeader.Predecessor before, Optional<ConfigAt> config)
@@ -135,9 +136,9 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Opens the log and decides what is torn and what is damaged.
+     * Opens and recovers the log, discarding torn writes and recording corruption.
      *
-     * @param kept a snapshot that is being taken over, while the log goes on
+     * @param kept a snapshot being installed that keeps the log
      */
     static SegmentedLog open(LogFiles files, Optional<SnapshotManifest> kept) throws IOException {
         TwoSlotFile tail = LogRecovery.openTail(files);
@@ -187,13 +188,13 @@ final class SegmentedLog implements RaftLog {
         return terms;
     }
 
-    /** What lies before the snapshot's index is committed, and not truncated any more. */
+    /** Merges the snapshot's membership. Entries up to the snapshot's index are committed and cannot be truncated. */
     void know(SnapshotManifest snapshot) throws IOException {
         configs = MembershipFile.known(configs, snapshot);
         recordMemberships();
     }
 
-    /** What entry 1 says, which may be damaged: a log that starts with it knows its group all the same. */
+    /** Adds the initial membership if entry 1 is corrupt, so that the log still knows its group. */
     void knowFounding(Membership founding) {
         List<ConfigAt> known = configs;
         if (firstIndex == 1 && lastIndex > 0 && (known.isEmpty() || known.get(0).index() > 1)) {
@@ -281,7 +282,7 @@ final class SegmentedLog implements RaftLog {
         recordMemberships();
     }
 
-    /** Called after every change of them, before an answer says that this log holds the entry. */
+    /** Saves the membership file. Called after every membership change, before its entry is acknowledged. */
     void recordMemberships() throws IOException {
         try {
             memberships.save(configs);
@@ -360,25 +361,21 @@ final class SegmentedLog implements RaftLog {
                 losses.doubtTo());
     }
 
-    /** Called after each sync, on the writer's thread. */
+    /** Sets the listener that is called on the writer thread after each sync. */
     void onSynced(Runnable listener) {
         onSynced = listener;
     }
 
-    /**
-     * Makes the tail mark durable. Any thread; the lock is there because the writer does it too when it drops files.
-     */
+    /** Makes the tail mark durable. The lock is needed because both the background thread and the writer call this. */
     void saveMark() throws IOException {
         synchronized (tail) {
-            // In this order: a sync in between asks for another turn.
+            // Set the flag before reading the mark, so that a concurrent sync clears it again.
             markSaved = true;
             tail.save(mark.encode());
         }
     }
 
-    /**
-     * As {@link #saveMark}, in both slots: one that named entries which were truncated would count if the other rots.
-     */
+    /** Like {@link #saveMark}, but writes both slots, so that corruption cannot revive a mark for truncated entries. */
     private void fillMark() throws IOException {
         synchronized (tail) {
             markSaved = true;
@@ -386,14 +383,14 @@ final class SegmentedLog implements RaftLog {
         }
     }
 
-    /** The tail mark on disk is as new as the last sync. */
+    /** Returns whether the tail mark on disk covers the last sync. */
     boolean markSaved() {
         return markSaved;
     }
 
     /**
-     * One step of preparing space ahead of the writer, and of giving back what it does not need; false if there is
-     * nothing to do. One thread besides the writer.
+     * Runs one step of preallocating space and deleting surplus spare files. Returns false if there is nothing to do.
+     * Called by a single background thread.
      */
     boolean prepareSpace() throws IOException {
         long usableBytes = disk.usableBytes(folder);
@@ -433,14 +430,14 @@ final class SegmentedLog implements RaftLog {
         return all.isEmpty() ? Optional.empty() : Optional.of(all.get(all.size() - 1));
     }
 
-    /** The last of these segments becomes the one that is written, at its end. */
+    /** Replaces the segment list, and makes its last segment the active one. */
     private void activate(List<Segment> all) throws IOException {
         Segment before = active();
         Segment active = all.get(all.size() - 1);
         acquireToWrite(active);
         segments = List.copyOf(all);
         before.release();
-        before.rest(); // What is wanted of it soon lies in memory.
+        before.rest(); // Close the old segment's file. Its recent entries are cached in memory.
         zeroAhead = zeroAhead(active);
         writer.goOnIn(active, zeroAhead);
     }
@@ -451,14 +448,16 @@ final class SegmentedLog implements RaftLog {
         }
     }
 
-    /** False if the log has dropped the segment, or is about to. What is missing though the log has it is damaged. */
+    /**
+     * Acquires a segment. Returns false if it was dropped or its file is missing; the latter is reported as corruption.
+     */
     private boolean acquire(Segment segment) throws IOException {
         long before = truncations;
         if (segment.acquire()) {
             openSegments.used(segment, segments);
             return true;
         }
-        // In this order: files are deleted after the log has dropped their segments.
+        // Check the file before the list, because the log drops a segment before it deletes the file.
         if (!disk.exists(segment.path) && segments.contains(segment)) {
             Damage missing =
                     new Damage(segment.fileName(), segment.firstIndex(), segment.lastIndex, "the file is missing");
@@ -469,13 +468,13 @@ final class SegmentedLog implements RaftLog {
 
     private void saveIndex(Segment segment) throws IOException {
         if (losses.hasDamage(segment)) {
-            // Without an index the next start scans the segment and finds the damage again.
+            // Without an index file, the next startup scans the segment and finds the corruption again.
             return;
         }
         LogRecovery.saveIndex(disk, folder, segment, terms, configs);
     }
 
-    // Dropping
+    // Truncating and trimming
 
     @Override
     public void truncateFrom(long index) throws IOException {
@@ -545,7 +544,7 @@ final class SegmentedLog implements RaftLog {
             writer.goOn();
         }
         countTruncation();
-        // Before files go: the mark must not name one that is no longer there.
+        // Save the tail mark before deleting files, so that it never refers to a missing segment.
         mark = currentMark();
         fillMark();
         deleteFromTheEnd(segment.firstIndex() + 1);
@@ -555,18 +554,18 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Whether the next start can see from the truncation that the next file was dropped. It cannot if a file between
-     * them is lost: then the later files are deleted first, and count as damage until the mark is saved, as in
-     * {@link #beginAnewFrom}.
+     * Returns whether recovery can tell from the truncation record that the next segment is obsolete. It cannot if a
+     * segment between them is lost. The later files are then deleted first, and count as corruption until the tail mark
+     * is saved, as in {@link #beginAnewFrom}.
      */
     private static boolean isNextTold(Segment segment, Segment next) {
         return next.header.before().epoch() == segment.header.epoch() || next.firstIndex() == segment.lastIndex + 1;
     }
 
     /**
-     * Drops the index and all after it, if the file that would record the truncation is lost: all that can be read lies
-     * after the index. The log goes on in a new file. Until the mark is saved, a crash leaves the log as long as it
-     * was, and what is gone of it counts as damaged.
+     * Truncates the log when the segment that would record the truncation is lost, so that all readable segments are
+     * after the index. The log continues in a new segment. A crash before the tail mark is saved leaves the log at its
+     * old length, with the deleted entries reported as corrupt.
      */
     private void beginAnewFrom(long index, long prevTerm) throws IOException {
         List<Segment> all = segments;
@@ -591,7 +590,7 @@ final class SegmentedLog implements RaftLog {
         log.warn("the file to truncate is missing, the log continues in a new file index={}", index);
     }
 
-    /** Each durably: what a crash leaves must follow what stays without a hole. */
+    /** Deletes segments from the newest back to the index, with an fsync after each, so that a crash leaves no gap. */
     private void deleteFromTheEnd(long fromIndex) throws IOException {
         List<Long> left = files(fromIndex, Long.MAX_VALUE);
         for (int i = left.size() - 1; i >= 0; i--) {
@@ -600,7 +599,7 @@ final class SegmentedLog implements RaftLog {
         }
     }
 
-    /** First indexes of the files from one index to another, in order; also of those that cannot be read. */
+    /** Returns the sorted first indexes of the segment files in the range, including unreadable files. */
     private List<Long> files(long fromIndex, long toIndex) throws IOException {
         List<Long> firsts = new ArrayList<>();
         for (String name : disk.list(folder)) {
@@ -650,7 +649,7 @@ final class SegmentedLog implements RaftLog {
         return crc;
     }
 
-    /** Of an index from {@code firstIndex() - 1} on. Any thread. */
+    /** Returns the term of an index that is at least {@code firstIndex() - 1}. Thread-safe. */
     long termAt(long index) {
         return termAt(index, terms);
     }
@@ -682,14 +681,14 @@ final class SegmentedLog implements RaftLog {
         LogRepair repair = repair();
         int dropped = -1;
         for (int i = 0; i < all.size() && all.get(i).firstIndex() - 1 <= upToIndex; i++) {
-            // The header of the first file says which term was before the log, and which membership was in force. A
-            // wrong one is rewritten first.
+            // The first segment's header must have the correct previous term and membership. A segment with a wrong
+            // header cannot become the first until it is rewritten.
             Optional<Segment> inFront = i == 0 ? Optional.empty() : Optional.of(all.get(i - 1));
             if (!repair.guessesItsPredecessor(all.get(i)) && !repair.isGuessBehindAGap(inFront, all.get(i))) {
                 dropped = i;
             }
         }
-        // There may be lost files before the first one that can be read.
+        // There may be lost segments before the first readable one.
         if (dropped < 0 || all.get(dropped).firstIndex() <= firstIndex) {
             return;
         }
@@ -717,7 +716,7 @@ final class SegmentedLog implements RaftLog {
                 }
                 disk.syncFolder(folder);
             }
-            markSaved = false; // The keeper has a turn, and sees what the spares have too many.
+            markSaved = false; // Wakes the background thread to delete surplus spare files.
             onSynced.run();
         } catch (IOException e) {
             throw fail(e);
@@ -736,8 +735,8 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Drops everything and begins after the index of a snapshot. Not atomic: the published snapshot says that it must
-     * be done again after a crash.
+     * Deletes all entries and restarts the log after a snapshot's index. This is not atomic, but the published snapshot
+     * causes it to be repeated after a crash.
      */
     void resetBehind(long index, long term, Optional<ConfigAt> config) throws IOException {
         requireSound();
@@ -769,8 +768,8 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Indexes up to this one were there once and cannot be found: they count as damaged, and the log goes on after them
-     * in a new segment, so that the next start sees the gap.
+     * Marks the missing entries up to the index, which once existed, as corrupt. The log continues after them in a new
+     * segment, so that the next startup sees the gap.
      */
     void loseUpTo(long index, String detail) throws IOException {
         requireSound();
@@ -826,7 +825,7 @@ final class SegmentedLog implements RaftLog {
         return LogRecovery.configInFrontOf(index, configs);
     }
 
-    /** The segment that is written can't be patched: if it is damaged, goes on in a new one. On the writer's thread. */
+    /** Rolls to a new segment if the active one is corrupt, because it cannot be patched. Writer thread only. */
     void sealDamaged() throws IOException {
         requireSound();
         Segment active = active();
@@ -848,7 +847,7 @@ final class SegmentedLog implements RaftLog {
         return LogPatch.begin(files(), range, prevTerm, configInFrontOf(range.from()), truncations);
     }
 
-    /** Ends a log that is a patch: its file does not change any more. */
+    /** Finishes the temporary log of a patch, whose file then no longer changes. */
     void seal() throws IOException {
         sync();
         zeroAhead.close();
@@ -857,9 +856,9 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Puts a patch into its place. On the writer's thread; durable on return.
+     * Moves a patch into the log. Writer thread only; durable on return.
      *
-     * @return false if the log changed meanwhile, or the patch doesn't fit what lies around it
+     * @return false if the log has changed or the patch does not match the adjacent entries
      */
     boolean insert(LogPatch patch) throws IOException {
         requireSound();
@@ -870,12 +869,12 @@ final class SegmentedLog implements RaftLog {
         boolean fits = prepends
                 || (noTruncationSince(patch.truncationsBefore())
                         && patchRanges().contains(patch.range()));
-        // Of a lost entry it is only known that its term is no lower than those of earlier entries.
+        // If the next entry's term is lost, it is only known to be at least the patch's last term.
         long termBehind = termKnown(to + 1) ? termAt(to + 1) : Math.max(termAt(to + 1), made.lastTerm());
         if (!fits || !repair().termsFit(made.terms, from, to) || made.lastIndex != to) {
             return false;
         }
-        // As for a truncation: what a reader concludes from the file before it no longer counts.
+        // Count this as a truncation, so that concurrent readers of the old file retry.
         countTruncation();
         try {
             insert(made, from, to, termBehind);
@@ -892,7 +891,7 @@ final class SegmentedLog implements RaftLog {
     private void insert(SegmentedLog made, long from, long to, long termBehind) throws IOException {
         Segment aside = made.active();
         Path path = folder.resolve(Segment.name(from) + Segment.SUFFIX);
-        // Files whose headers are lost are part of the gap: they must not be found after the file that fills it.
+        // Delete the segments with unreadable headers inside the range, so that recovery does not find them later.
         List<Long> unreadable = files(from + 1, to);
         for (long first : unreadable) {
             deleteFile(first);
@@ -935,7 +934,7 @@ final class SegmentedLog implements RaftLog {
         }
     }
 
-    /** No write failed so far. */
+    /** Returns whether no write has failed. */
     boolean isSound() {
         return failure.isEmpty();
     }
@@ -946,17 +945,17 @@ final class SegmentedLog implements RaftLog {
         }
     }
 
-    /** Remembers the first failure: whatever comes after it must fail too (R30). */
+    /** Records the first failure, after which all writes fail (R30). */
     synchronized IOException fail(IOException e) {
         if (failure.isEmpty()) {
-            // First: another thread that finds the log failed may end the process.
+            // Run the listener first, because another thread may halt the process once it sees the failure.
             onFailed.run();
             failure = Optional.of(e);
         }
         return e;
     }
 
-    /** Called once, at the first failure, by the thread that it befell. */
+    /** Sets the listener that is called once, on the thread that has the first failure. */
     void onFailed(Runnable listener) {
         onFailed = listener;
     }
@@ -1015,7 +1014,7 @@ final class SegmentedLog implements RaftLog {
                 }
             }
         }
-        // Too large for the room, or something is wrong: the careful way knows what.
+        // The entry is too large for the buffer or the read failed. The single-entry read handles both cases.
         return read(first, 1).subList(0, 1);
     }
 
@@ -1030,8 +1029,7 @@ final class SegmentedLog implements RaftLog {
         SegmentReader reader = readerOf(segment);
         List<Entry> entries = reader.read(fromIndex, bytesMax, losses.damage());
         if (entries.isEmpty()) {
-            // Look at the segment as a whole: the damage may be smaller than it seems from here, or larger; and a flip
-            // on the way from the disk is not damage on the disk.
+            // Scan the whole segment to find the real extent of the corruption, and to rule out a transient read error.
             verify(segment);
             entries = Ranges.covers(losses.damage(), fromIndex)
                     ? List.of()
@@ -1048,7 +1046,7 @@ final class SegmentedLog implements RaftLog {
         return entries;
     }
 
-    /** Twice per truncation: odd while one is under way. */
+    /** Increments the counter before and after each truncation, so that it is odd while one is in progress. */
     private synchronized void countTruncation() {
         truncations = truncations + 1;
     }
@@ -1057,10 +1055,7 @@ final class SegmentedLog implements RaftLog {
         return (before & 1) == 0 && before == truncations;
     }
 
-    /**
-     * Runs what a reader concludes from what it read, unless a truncation may have changed it under the reader's eyes;
-     * none begins before it is done.
-     */
+    /** Records a reader's finding, unless a truncation ran during the read. No truncation can start meanwhile. */
     private synchronized boolean unlessTruncatedSince(long before, Runnable conclusion) {
         if (!noTruncationSince(before)) {
             return false;
@@ -1097,7 +1092,7 @@ final class SegmentedLog implements RaftLog {
         found.forEach(damaged -> losses.report(damaged, this::firstIndex));
     }
 
-    /** Begins to read the first segment that begins after the index; empty if there is none. */
+    /** Starts verifying the first segment that begins after the index. Returns empty if there is none. */
     Optional<SegmentCheck> beginCheckBehind(long firstIndex) throws IOException {
         for (Segment segment : segments) {
             if (segment.firstIndex() > firstIndex && acquire(segment)) {
@@ -1107,17 +1102,17 @@ final class SegmentedLog implements RaftLog {
         return Optional.empty();
     }
 
-    /** Takes over what a reading found; false if a truncation changed the segment meanwhile. */
+    /** Records the findings of a check. Returns false if the segment was truncated during the check. */
     boolean conclude(SegmentCheck check) throws IOException {
         Segment segment = check.segment();
         SegmentScan scan = check.scan();
         List<Damage> found = SegmentCheck.found(segment, scan);
         boolean spareLost = !check.isSpareWhole();
         boolean believed;
-        // As in unlessTruncatedSince; but a reading takes long, and only what befell this segment matters.
+        // Like unlessTruncatedSince, but a check takes long, so only truncations of this segment invalidate it.
         synchronized (this) {
             if (!segments.contains(segment)) {
-                return true; // dropped, or replaced: there is nothing to conclude
+                return true; // The segment was dropped or replaced, so the findings are obsolete.
             }
             believed = (truncations & 1) == 0 && check.isCurrent();
             if (believed) {
@@ -1133,7 +1128,7 @@ final class SegmentedLog implements RaftLog {
         return believed;
     }
 
-    /** Name of the segment's index if it should be there and cannot be read. */
+    /** Returns the name of the segment's index file if that file is expected but unreadable. */
     Optional<String> badIndex(Segment segment) throws IOException {
         boolean wanted = segment != active() && segments.contains(segment) && !losses.hasDamage(segment);
         return wanted
@@ -1144,7 +1139,7 @@ final class SegmentedLog implements RaftLog {
                 : Optional.empty();
     }
 
-    /** On the writer's thread: rewrites indexes; returns those that it wrote. */
+    /** Rewrites the named index files, and returns those that were written. Writer thread only. */
     List<String> renewIndexes(List<String> names) throws IOException {
         List<String> renewed = new ArrayList<>();
         for (Segment segment : segments) {
@@ -1156,7 +1151,7 @@ final class SegmentedLog implements RaftLog {
         return renewed;
     }
 
-    /** Reads both slots of the tail mark back. If need be, writes them again and returns true. */
+    /** Verifies both slots of the tail mark and rewrites them if necessary. Returns whether they were rewritten. */
     boolean renewedMark() throws IOException {
         synchronized (tail) {
             if (tail.isAsWritten()) {
@@ -1168,7 +1163,7 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Reads both slots of the file with the newest memberships back. If need be, writes them again and returns true.
+     * Verifies both slots of the membership file and rewrites them if necessary. Returns whether they were rewritten.
      */
     boolean renewedMemberships() throws IOException {
         return memberships.renewed();

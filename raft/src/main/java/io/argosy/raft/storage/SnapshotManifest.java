@@ -12,24 +12,28 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * What a snapshot is: the state after the entry at the index, in files with their sizes and checksums. Layout in {@code
- * package-info}.
+ * Describes a snapshot: its last applied entry, and the size and checksum of each file. The layout is in
+ * {@code package-info}.
  *
- * @param term of the entry at the index
- * @param config the membership as of the index (R25)
+ * @param term the term of the entry at the index
+ * @param config the membership in effect at the index (R25)
  */
 public record SnapshotManifest(long index, long term, Optional<ConfigAt> config, List<SnapshotFile> files) {
 
-    /** Bounds what a peer can make us allocate. */
+    /** Limits the memory that a peer's manifest can make this replica allocate. */
     static final int FILES_MAX = 100_000;
 
     private static final int MAGIC = 0x41524750;
     private static final int FORMAT = 1;
     private static final int NAME_BYTES_MAX = 255;
-    /** Nothing that leads out of the folder. */
+    /** Allows only plain file names, which cannot escape the snapshot directory. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-][A-Za-z0-9._-]*");
 
-    /** @param crc CRC-32C of all of it */
+    /**
+     * One file of the snapshot.
+     *
+     * @param crc the CRC-32C of the whole file
+     */
     public record SnapshotFile(String name, long sizeBytes, int crc) {
         public SnapshotFile {
             if (name.length() > NAME_BYTES_MAX || !NAME.matcher(name).matches() || sizeBytes < 0) {
@@ -52,7 +56,7 @@ public record SnapshotManifest(long index, long term, Optional<ConfigAt> config,
         }
     }
 
-    /** Of all files. */
+    /** Returns the total size of all files. */
     public long sizeBytes() {
         long bytes = 0;
         for (SnapshotFile file : files) {
@@ -86,7 +90,7 @@ public record SnapshotManifest(long index, long term, Optional<ConfigAt> config,
         return out.putInt(Checksums.of(out, 0, out.position())).flip();
     }
 
-    /** Empty if the bytes are no whole manifest of this format. */
+    /** Decodes a manifest, or returns empty if the bytes are corrupt or have another format. */
     public static Optional<SnapshotManifest> decode(ByteBuffer source) {
         ByteBuffer in = source.duplicate();
         int end = in.limit() - 4;
@@ -116,7 +120,7 @@ public record SnapshotManifest(long index, long term, Optional<ConfigAt> config,
             }
             return Optional.of(new SnapshotManifest(index, term, config, files));
         } catch (RuntimeException e) {
-            // Whole by its checksum and yet nonsense: made by a newer version, or by another program.
+            // The checksum is valid but the content is not, so a newer version or another program wrote it.
             return Optional.empty();
         }
     }

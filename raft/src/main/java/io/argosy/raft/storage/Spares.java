@@ -9,26 +9,25 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Files that a trim left over, kept for the next segments: a force of blocks that were written before has no file size
- * and no block map to write (D13). What they hold is worth nothing there, because checksums of records are seeded with
- * the life they were written in ({@code docs/adr/0007-segments-take-over-old-files.md}).
+ * A pool of trimmed segment files that are reused for new segments. An fsync of previously written blocks is faster,
+ * because it updates neither the file size nor the block map (D13). The old contents are harmless, because record
+ * checksums are seeded with the segment's epoch ({@code docs/adr/0007-segments-take-over-old-files.md}).
  *
- * <p>Those that are too many are cut down little by little. A file system that gives freed blocks back to its device
- * (mounted with {@code discard}) holds up all writes meanwhile: 1 GiB at once, for 0.4 s. The lock is there because
- * another thread than the writer's does that.
+ * <p>Surplus files are shrunk gradually, because a file system mounted with {@code discard} stalls all writes while it
+ * frees blocks (0.4 s for 1 GiB). A background thread does this, so the methods are synchronized.
  */
 final class Spares {
 
     static final String SUFFIX = ".spare";
 
     /**
-     * Kept of a log of any size. Beyond those, one for each segment that the log still has: a small log that is written
-     * fast loses up to half of its segments at once, and needs as many before the next trim. With fewer, the next
-     * segments have to grow from empty files, while files that they could have reused are deleted.
+     * The minimum pool limit. Above it, the pool keeps one file per live segment, because a small, busy log trims up to
+     * half of its segments at once and needs as many before the next trim. A smaller pool would delete reusable files
+     * while new segments grow from empty files.
      */
     private static final int FILES_MIN = 2;
 
-    /** Given back at once. 16 MiB hold up the writers of all replicas on a disk for 5 to 10 ms. */
+    /** The bytes freed per step. Freeing 16 MiB stalls the writers of all replicas on a disk for 5 to 10 ms. */
     static final long CUT_BYTES = 4 << 20;
 
     private final Disk disk;
@@ -39,7 +38,7 @@ final class Spares {
 
     private record Spare(Path path, long sizeBytes) {}
 
-    /** Finds those that an earlier life of the log left in the folder. */
+    /** Creates the pool from the spare files that are already in the directory. */
     Spares(Disk disk, Path folder, long segmentBytes) throws IOException {
         this.disk = disk;
         this.folder = folder;
@@ -58,14 +57,14 @@ final class Spares {
         sizeBytes = files.stream().mapToLong(Spare::sizeBytes).sum();
     }
 
-    /** Of all of them; any thread. */
+    /** Returns the total size of the spare files. Thread-safe. */
     long sizeBytes() {
         return sizeBytes;
     }
 
     /**
-     * Keeps the files of segments that the log dropped, durably. Not of segments that are still being read: the reader
-     * would suddenly find other entries.
+     * Durably renames the files of dropped segments into the pool. Skips segments that are still being read, because
+     * their readers would see other entries after reuse.
      */
     synchronized void keep(List<Segment> dropped) throws IOException {
         List<Spare> kept = new ArrayList<>();
@@ -83,12 +82,12 @@ final class Spares {
     }
 
     /**
-     * One step of giving space back: of files that are too many, or of all while the disk has little room left.
+     * Shrinks one surplus file by one step. All spare files are surplus while the disk is low on space.
      *
-     * @param segments in the log
+     * @param segments the number of segments in the log
      * @param logBytes the size of the log
-     * @param usableBytes that the disk has left
-     * @return false if there is nothing to give back
+     * @param usableBytes the free space on the disk
+     * @return false if there is no surplus file
      */
     synchronized boolean cutSurplus(int segments, long logBytes, long usableBytes) throws IOException {
         boolean scarce = usableBytes < Math.max(logBytes / 4, segmentBytes);
@@ -111,13 +110,13 @@ final class Spares {
     }
 
     /**
-     * Makes a segment of a spare file; as with a new one, it has its name only once its header is durable.
+     * Turns a spare file into a segment. The file is renamed only after its new header is durable.
      *
-     * @return false if there is none
+     * @return false if the pool is empty
      */
     synchronized boolean begin(String segmentName, ByteBuffer header) throws IOException {
         while (!files.isEmpty() && !disk.exists(files.element().path)) {
-            files.remove(); // Deleted by an operator, for space.
+            files.remove(); // An operator deleted the file to free space.
         }
         if (files.isEmpty()) {
             return false;
@@ -134,7 +133,7 @@ final class Spares {
         return true;
     }
 
-    /** Deletes all of them; false if there were none. */
+    /** Deletes all spare files. Returns false if there were none. */
     synchronized boolean giveUp() throws IOException {
         if (files.isEmpty()) {
             return false;
@@ -142,7 +141,7 @@ final class Spares {
         for (Spare spare : files) {
             disk.delete(spare.path);
         }
-        disk.syncFolder(folder); // a file system may hold the space back until the deletion is durable
+        disk.syncFolder(folder); // The space may be freed only once the deletion is durable.
         files.clear();
         count();
         return true;

@@ -6,16 +6,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One reading of all that a store keeps at rest, a stretch at a time, so that the caller can pace it. Damaged entries
- * show up in {@link RaftLog#damage()}; a file that lost only a spare copy of something shows up in
- * {@link RaftLog#patchRanges()}. One thread, any one.
+ * One verification pass over all segments, in steps so that the caller can throttle it. Corrupt entries are reported in
+ * {@link RaftLog#damage()}, and segments with only a corrupt redundant copy in {@link RaftLog#patchRanges()}. Not
+ * thread-safe.
  */
 public final class StoreCheck {
 
     private final SegmentedLog log;
     private final long totalBytes;
     private long doneBytes;
-    /** First index of the last file that was read. */
+    /** The first index of the last verified segment. */
     private long readFirstIndex;
 
     private boolean done;
@@ -27,7 +27,7 @@ public final class StoreCheck {
         this.totalBytes = log.sizeBytes();
     }
 
-    /** Bytes of log when the reading began. */
+    /** Returns the size of the log at the start of the check. */
     public long totalBytes() {
         return totalBytes;
     }
@@ -36,20 +36,20 @@ public final class StoreCheck {
         return done;
     }
 
-    /** Of the bytes to read; the log may grow and be trimmed meanwhile. */
+    /** Returns the bytes verified so far. This is approximate, because the log may grow or be trimmed meanwhile. */
     public long doneBytes() {
         return done ? totalBytes : Math.min(doneBytes, totalBytes);
     }
 
-    /** Indexes of segments that cannot be read, for {@link ReplicaStore#renewSmallFiles}. */
+    /** Returns the names of unreadable segment index files, for {@link ReplicaStore#renewSmallFiles}. */
     public List<String> badIndexes() {
         return List.copyOf(badIndexes);
     }
 
     /**
-     * Reads on; at least one record.
+     * Verifies at least one more record.
      *
-     * @return the bytes that were read, 0 only when it is done
+     * @return the number of bytes read, which is 0 only when the check is done
      */
     public long step(int bytesMax) throws IOException {
         if (done) {
@@ -66,7 +66,7 @@ public final class StoreCheck {
         long read = checking.step(bytesMax);
         doneBytes += read;
         if (checking.isDone()) {
-            // A segment that a truncation changed meanwhile is read again, its new end included.
+            // A segment that was truncated during the check is verified again, including its new end.
             if (log.conclude(checking)) {
                 readFirstIndex = checking.segment().firstIndex();
                 log.badIndex(checking.segment()).ifPresent(badIndexes::add);
@@ -77,7 +77,7 @@ public final class StoreCheck {
         return Math.max(1, read);
     }
 
-    /** Gives up in the middle. */
+    /** Aborts the check. */
     public void close() throws IOException {
         if (current.isPresent()) {
             current.get().close();

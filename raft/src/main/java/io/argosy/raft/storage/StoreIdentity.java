@@ -9,23 +9,23 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The identity of this store. The adoption is part of it, so that it happens at once: entry 1 is derived from it, at
- * the next start if need be. Layout in {@code package-info}.
+ * The contents of the identity file. It includes the group, so that joining a group is atomic: entry 1 is derived from
+ * this file, at the next startup if necessary. The layout is in {@code package-info}.
  *
- * @param recoveryEpoch how often the group was recovered by force from the replicas that were left; 0 is the usual
+ * @param recoveryEpoch how often the group was forcibly recovered; normally 0
  */
 record StoreIdentity(UUID storeUuid, Optional<Adoption> adoption, long recoveryEpoch) {
 
     static final String NAME = "identity";
     private static final int MAGIC = 0x41524749;
     private static final int FORMAT = 1;
-    /** With a recovery epoch; written only if there was a recovery. */
+    /** The format with a recovery epoch, which is written only after a forced recovery. */
     private static final int FORMAT_RECOVERED = 2;
 
-    /** The group, as it was when this store became a member. */
+    /** The name and initial membership of the group that this store joined. */
     record Adoption(String groupName, Membership membership) {}
 
-    /** Replaces the file; durable on return (R4). */
+    /** Atomically and durably replaces the identity file (R4). */
     void save(Disk disk, Path folder) throws IOException {
         byte[] name = adoption.map(a -> a.groupName().getBytes(StandardCharsets.UTF_8))
                 .orElse(new byte[0]);
@@ -46,7 +46,7 @@ record StoreIdentity(UUID storeUuid, Optional<Adoption> adoption, long recoveryE
         AtomicFile.replace(disk, folder, NAME, out);
     }
 
-    /** Whether the file still holds this identity. */
+    /** Returns whether the file on disk still contains this identity. */
     boolean isOn(Disk disk, Path folder) throws IOException {
         try {
             return load(disk, folder).filter(this::equals).isPresent();

@@ -4,14 +4,14 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * Evidence, outside the segments, of what was durable: everything before the position in the segment of this epoch, and
- * all older segments from {@code firstIndex} on.
+ * A record, stored outside the segments, of how far the log is known to be durable: up to the position in the segment
+ * with this epoch, and all older segments from {@code firstIndex} on.
  *
- * @param firstIndex lowest index that must be there
- * @param segmentIndex first index of the segment
- * @param cuts truncations in that segment
- * @param doubtFrom damaged entries from here on to {@code doubtTo} may never have been durable, whatever was written
- *     after them since; 0 if there are none
+ * @param firstIndex the lowest index that must exist
+ * @param segmentIndex the first index of that segment
+ * @param cuts the truncations in that segment
+ * @param doubtFrom the start of the corrupt entries, up to {@code doubtTo}, that may never have been durable despite
+ *     later writes; 0 if there are none
  */
 record TailMark(
         long firstIndex,

@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * A small value that is replaced in place. Two slots, each in a page of its own, are written in turn, so that a crash
- * in the middle of a write leaves the value before it. Layout in {@code package-info}.
+ * A file that stores a small value crash-safely in place. Two slots in separate pages are written alternately, so a
+ * torn write leaves the previous value intact. The layout is in {@code package-info}.
  */
 final class TwoSlotFile implements Closeable {
 
@@ -29,7 +29,7 @@ final class TwoSlotFile implements Closeable {
         this.slots = new ByteBuffer[] {slot};
     }
 
-    /** Creates the file with zeroed slots; the caller saves a value and syncs the folder. */
+    /** Creates the file with zeroed slots. The caller must save a value and fsync the directory. */
     static TwoSlotFile create(Disk disk, Path path, int magic, int slotBytes) throws IOException {
         TwoSlotFile result = new TwoSlotFile(disk.open(path, true), magic, slotBytes);
         result.file.truncate(0);
@@ -74,7 +74,7 @@ final class TwoSlotFile implements Closeable {
                 : Optional.empty();
     }
 
-    /** Whether the disk still holds, in both slots, what was written there. */
+    /** Returns whether both slots on disk still contain the values that were written. */
     boolean isAsWritten() throws IOException {
         for (long expected = Math.max(1, version - 1); expected <= version; expected++) {
             long wanted = expected;
@@ -88,12 +88,12 @@ final class TwoSlotFile implements Closeable {
                         .isPresent();
     }
 
-    /** The newest value that passes its checksum; empty if none does. */
+    /** Returns the newest value with a valid checksum, or empty if there is none. */
     Optional<ByteBuffer> value() {
         return value.map(ByteBuffer::duplicate);
     }
 
-    /** Writes the value into the older slot; durable on return. */
+    /** Writes the value into the older slot and fsyncs it. */
     void save(ByteBuffer bytes) throws IOException {
         long next = version + 1;
         slot.clear();
@@ -107,7 +107,7 @@ final class TwoSlotFile implements Closeable {
                 ByteBuffer.allocate(bytes.remaining()).put(bytes.duplicate()).flip());
     }
 
-    /** Writes the value into both slots, so that one that rots later brings no older value back; durable on return. */
+    /** Durably writes the value into both slots, so that later corruption of one cannot revive an older value. */
     void fill(ByteBuffer bytes) throws IOException {
         save(bytes);
         save(bytes);

@@ -3,7 +3,7 @@ package io.argosy.raft.storage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Reads around places that a disk cannot read any more: they cost what lies there, and nothing beside it. */
+/** Retries a failed read page by page, so that a bad sector loses only the data in its own page. */
 final class UnreadablePages {
 
     private static final int PAGE_BYTES = 4096;
@@ -11,11 +11,11 @@ final class UnreadablePages {
     private UnreadablePages() {}
 
     /**
-     * Fills the whole buffer, after a read of it failed. What cannot be read, or is beyond the end of the file, becomes
-     * zeros, which no checksum accepts.
+     * Fills the buffer after a failed read. Unreadable pages, and bytes beyond the end of the file, become zeros, which
+     * fail every checksum.
      *
-     * @return how many pages cannot be read
-     * @throws IOException if nothing can be read, or the failure itself if it was an interrupt
+     * @return the number of unreadable pages
+     * @throws IOException if the file cannot be read at all, or the original failure if the thread was interrupted
      */
     static int readAround(Disk.Source file, ByteBuffer target, long position, IOException failure) throws IOException {
         if (Thread.currentThread().isInterrupted()) {
@@ -40,7 +40,7 @@ final class UnreadablePages {
         return lost;
     }
 
-    /** A disk that reads neither of the first two pages is not damaged here or there, it has failed. */
+    /** Throws if neither of the first two pages is readable, which indicates a failed disk rather than bad sectors. */
     private static void requireReadable(Disk.Source file) throws IOException {
         try {
             file.readFully(ByteBuffer.allocate(PAGE_BYTES), 0);

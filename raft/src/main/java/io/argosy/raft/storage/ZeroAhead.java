@@ -6,27 +6,27 @@ import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 
 /**
- * Keeps a stretch ahead of the writer filled with zeros that are already on disk, so that a small force has no file
- * size and no block map to write (D13; measured: half the latency). Never in the writer's way: it works far ahead of
- * the write position, through a file handle of its own (an I/O error of its force must not use up the writer's), and
- * gives up on what a fast writer has overtaken. A file that was used before ({@link Spares}) needs none of this.
+ * Preallocates the active segment by writing zeros ahead of the writer, so that a small fsync updates neither the file
+ * size nor the block map (D13; this halves the measured latency). It stays well ahead of the write position, and skips
+ * ranges that a fast writer has overtaken. It has its own file handle, so that its fsync does not consume an I/O error
+ * that the writer must see. A reused file ({@link Spares}) needs no preallocation.
  *
- * <p>The lock guards one claim, the chunk that is being written: a writer that arrives there nevertheless waits for it.
- * A queue cannot say "not there, not now".
+ * <p>The monitor guards the chunk that is being zeroed. A writer that reaches that chunk must wait for it, which a
+ * queue could not express.
  */
 final class ZeroAhead implements Closeable {
 
     private static final int CHUNK_BYTES_MIN = 4 << 10;
     private static final int CHUNK_BYTES_MAX = 1 << 20;
-    /** Distance to the writer below which nothing is zeroed, in chunks: 4 MiB for segments of 1 GiB. */
+    /** The minimum distance from the write position at which zeros are written, in chunks: 4 MiB for 1 GiB segments. */
     private static final int LEAD_CHUNKS = 4;
-    /** Length of the stretch, in chunks. */
+    /** How far ahead of the write position the file is preallocated, in chunks. */
     private static final int AHEAD_CHUNKS = 32;
-    /** A writer is fast that writes more between two steps, which is 10 MiB/s. */
+    /** The bytes written between two steps above which the writer counts as fast; this equals 10 MiB/s. */
     private static final int FAST_BYTES = 1 << 20;
-    /** So many steps later it is slow again, if it wrote no such amount meanwhile: half a second. */
+    /** The number of slow steps after which preallocation resumes; half a second. */
     private static final int REST_STEPS = 5;
-    /** Zeros must not take the last space from the entries. */
+    /** The free space below which preallocation stops, so that the remaining space is left for entries. */
     private static final long USABLE_BYTES_MIN = 512L << 20;
 
     private final Disk.DiskFile file;
@@ -39,7 +39,11 @@ final class ZeroAhead implements Closeable {
     private long claimFrom = -1;
     private boolean closed;
 
-    /** @param file a second handle of the segment, closed with this object */
+    /**
+     * Creates a preallocator for one segment.
+     *
+     * @param file a second handle of the segment, which {@link #close} closes
+     */
     ZeroAhead(Disk.DiskFile file, long writtenTo, long zeroedTo, long limit) {
         this.file = file;
         this.writtenTo = writtenTo;
@@ -49,7 +53,7 @@ final class ZeroAhead implements Closeable {
         this.chunkBytes = chunkBytes(limit);
     }
 
-    /** The writer is about to write up to the position. */
+    /** Announces a write up to the position, and waits if that range is being zeroed. */
     synchronized void beforeWrite(long to) throws IOException {
         awaitClaim(to);
         writtenTo = Math.max(writtenTo, to);
@@ -65,12 +69,12 @@ final class ZeroAhead implements Closeable {
         writersFile.writeDirect(blocks, position);
     }
 
-    /** Up to the position the file had its size before the writer comes there. */
+    /** Returns whether the file is already allocated up to the position. */
     synchronized boolean reaches(long position) {
         return position <= zeroedTo;
     }
 
-    /** The file is about to be cut at the position. */
+    /** Announces that the file will be truncated at the position, and waits for any chunk being zeroed. */
     synchronized void beforeTruncate(long to) throws IOException {
         awaitClaim(Long.MAX_VALUE);
         writtenTo = to;
@@ -78,10 +82,10 @@ final class ZeroAhead implements Closeable {
     }
 
     /**
-     * Writes one chunk if the stretch is too short and the writer is slow: one that has moved far since the last step
-     * makes large forces, which gain little from zeros, and each of its bytes would be written twice.
+     * Zeroes one chunk if more space is needed and the writer is slow. A fast writer's large fsyncs gain little from
+     * preallocation, and every byte would be written twice.
      *
-     * @return false if there is nothing to do before the writer goes on
+     * @return false if there is nothing to do until the writer advances
      */
     boolean step(ByteBuffer zeros, long usableBytes) throws IOException {
         long from;
@@ -128,7 +132,7 @@ final class ZeroAhead implements Closeable {
         return (position + chunkBytes - 1) / chunkBytes * chunkBytes;
     }
 
-    /** Waits until no chunk is being written before the position. */
+    /** Waits until no chunk before the position is being zeroed. */
     private synchronized void awaitClaim(long to) throws IOException {
         while (claimFrom >= 0 && to > claimFrom) {
             try {

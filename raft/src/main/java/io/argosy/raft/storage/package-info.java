@@ -1,45 +1,46 @@
 /**
- * The segmented log, the hard state, the store's identity. Decides nothing; says what is durable and when. Reaches the
- * disk through {@link io.argosy.raft.storage.Disk} only.
+ * A replica's durable storage: the segmented log, the hard state and the store's identity. This package makes no Raft
+ * decisions; it only reports what is durable. All I/O goes through {@link io.argosy.raft.storage.Disk}.
  *
- * <p><b>Threads.</b> One writer appends, syncs, truncates and trims. Any thread reads. One keeper, started by
- * {@link io.argosy.raft.storage.LocalStore#open}, saves the tail mark and writes zeros ahead of the writer; under
- * simulated time {@link io.argosy.raft.storage.LocalStore#maintain} does its work.
+ * <p><b>Threads.</b> One writer thread appends, syncs, truncates and trims. Any thread may read. A background thread,
+ * started by {@link io.argosy.raft.storage.LocalStore#open}, saves the tail mark and preallocates space. The simulator
+ * calls {@link io.argosy.raft.storage.LocalStore#maintain} instead.
  *
  * <p><b>Invariants.</b>
  *
  * <ul>
- *   <li>What {@code sync} covered is read back, or reported as damage and never served; the log never looks shorter.
- *   <li>A segment is repaired by a whole new file that takes its name.
- *   <li>No byte of a segment is changed in place. A truncation is a record of its own; only what lies beyond the end,
- *       and was never durable or is from before the file was reused, is cut off when the log is opened.
+ *   <li>A synced entry is either read back intact, or reported as corrupt and never served. The log never appears
+ *       shorter than it was.
+ *   <li>A segment is repaired by renaming a complete new file over it.
+ *   <li>A segment is never modified in place. A truncation is a separate record. Opening the log cuts off only bytes
+ *       beyond its end, which were never durable or are old contents of a reused file.
  *   <li>A direct write covers only whole blocks of new records; the partial blocks at both ends of an append go through
  *       the page cache (R63). Both kinds of writes need the same sync.
- *   <li>Any number of appends may share one sync. Each record says how many bytes before it were not yet durable, so
- *       that a record proves its predecessors exactly as far as they were forced.
- *   <li>A segment is made only when the one before it is durable, and has its name only when its header is.
- *   <li>A file is deleted only when the tail mark, durable, no longer asks for it; or where a crash then leaves the log
- *       as long as it was, with what is gone of it damaged.
- *   <li>After an I/O error nothing is written any more (R30), but for the note that unsynced entries may be lost.
- *       {@link io.argosy.raft.storage.DiskFullException} is no such error: the write was taken back and may be repeated
- *       (R35).
+ *   <li>Any number of appends may share one sync. Each record stores how many bytes before it were not yet durable, so
+ *       it proves exactly how much of the earlier data was fsynced.
+ *   <li>A segment is created only after the previous one is durable, and gets its name only after its header is durable.
+ *   <li>A file is deleted only if the durable tail mark no longer requires it, or if a crash would leave the log at its
+ *       old length with the deleted entries reported as corrupt.
+ *   <li>After an I/O error, nothing is written except the marker that unsynced entries may be lost (R30).
+ *       {@link io.argosy.raft.storage.DiskFullException} is an exception to this rule: the write was rolled back and may
+ *       be retried (R35).
  * </ul>
  *
- * <p><b>Files</b> of a data folder; all integers big endian, all checksums CRC-32C, format 1 (the first):
+ * <p><b>Files</b> in a data directory. All integers are big endian, all checksums are CRC-32C, and the format is 1:
  *
  * <pre>
- * LOCK                      held exclusively while a process uses the folder
+ * LOCK                      held exclusively while a process uses the directory
  * identity                  store and group; replaced as a whole
  * hardstate                 term and vote; two slots
- * tailmark                  evidence of the log's end; two slots
- * membership                the newest memberships, should the log lose them; two slots
+ * tailmark                  how far the log is known to be durable; two slots
+ * membership                a backup of the newest memberships; two slots
  * 00000000000000000001.log  a segment, named by its first index
- * 00000000000000000001.index  what a scan of a sealed segment finds; a cache
- * 00000000000000000001.spare  was that segment before it was trimmed; a later one is begun in it
+ * 00000000000000000001.index  the cached result of scanning a sealed segment
+ * 00000000000000000001.spare  a trimmed segment, kept for reuse as a new segment
  * snapshot/                 a snapshot that is being received; without the manifest it is deleted at the next start
- * snapshot.manifest         it is whole, and being taken over: each start begins a new log after it
- * checkpoint/               a snapshot for others, written by the state machine; deleted at each start
- * evidence/                 written by a replica that stopped because it could not go on; never read
+ * snapshot.manifest         marks the snapshot as complete; each startup resumes its installation
+ * checkpoint/               a snapshot for peers, written by the state machine; deleted at each start
+ * evidence/                 diagnostic bundles written after fatal errors; never read
  * patch/                    a segment that is being rewritten; deleted at each start
  * *.tmp                     being written; ignored and deleted
  *
@@ -48,23 +49,23 @@
  * format           4          4  1; 2 if there is a recovery epoch
  * storeUuid        8         16
  * nameBytes       24          4
- * groupName       28          n  UTF-8; empty before adoption
+ * groupName       28          n  UTF-8; empty until the store joins a group
  * membersBytes  28+n          4
- * members       32+n          m  Membership at adoption; entry 1 is made of it
- * recoveryEpoch 32+n+m        8  format 2 only: rises with each recovery by force
+ * members       32+n          m  the initial membership, from which entry 1 is derived
+ * recoveryEpoch 32+n+m        8  format 2 only: incremented by each forced recovery
  * crc                         4  of everything before
  *
- * slot (hardstate, tailmark): at 0 and 4096 (membership: 8192); a value of version v lies in slot v mod 2, the highest
- *   whole one counts
+ * slot (hardstate, tailmark): at 0 and 4096 (membership: 8192); a value of version v is in slot v mod 2, the highest
+ *   valid version is used
  * magic            0          4  "ARGH", "ARGM", "ARGN"
  * valueBytes       4          4
  * version          8          8
  * value           16          n
  * crc           16+n          4  of everything before
- * value of hardstate: term 8, votedFor 4 (0 = none); while it votes as a log that it gave up: its last term 8, last
+ * value of hardstate: term 8, votedFor 4 (0 = none); after entries were discarded: the old last term 8, last
  *   index 8 (or 0, 0); while the log is written without syncing it: boot id of the machine 16; each save fills both slots
  * value of tailmark: firstIndex 8, segment's firstIndex 8, its epoch 8, position 8, lastIndex 8, lastTerm 8, cuts 12;
- *   while entries are in doubt: the first of them 8, the last 8
+ *   while entries are doubtful: first index 8, last index 8
  * value of membership: the last two at most, ascending, each: index 8, membersBytes 4, members; each save fills both slots
  *
  * snapshot.manifest
@@ -75,7 +76,7 @@
  * configIndex     24          8
  * membersBytes    32          4  0 if none
  * members         36          m
- * files         36+m          4  then for each: nameBytes 2, name (ASCII), size 8, CRC-32C of all of it 4
+ * files         36+m          4  then for each: nameBytes 2, name (ASCII), size 8, CRC-32C of the file 4
  * crc                         4  of everything before
  *
  * rewrite
@@ -98,7 +99,7 @@
  * epoch            8          8  random; seeds every checksum of a record
  * firstIndex      16          8
  * prevTerm        24          8  term of the entry before the first index
- * prevEpoch       32          8  epoch of the segment before, 0 if none; with prevCuts -1: written as a whole
+ * prevEpoch       32          8  epoch of the segment before, 0 if none; with prevCuts -1: a replacement segment
  * prevChain       40          4  headCrc of its last record
  * prevCuts        44         12  truncations in it: count 4 (-1 unknown), lowest index 8
  * configIndex     56          8  membership in force before the first index
@@ -130,12 +131,13 @@
  * padding       92+b             zeros up to a multiple of 512
  * </pre>
  *
- * <p><b>Why these bytes.</b> 92 bytes and on average 256 of padding per <em>append</em>, none per entry: 0.03 % of a
- * batch of 1 MiB, and nothing that a force of 4 KiB would notice. The trailer needs no sector of its own: a flipped bit
- * hits the body or the trailer, never both, and it lies in another sector than the head of any body of 420 bytes. Epoch
- * and position in the checksums make old bytes, moved bytes and forged bytes inside a message body worthless as
- * evidence. The sector alignment is not for speed: a torn write may destroy a whole sector, which must hold nothing
- * older. See {@code docs/adr/0004-the-log-proves-what-was-durable.md}.
+ * <p><b>Rationale.</b> The overhead is 92 bytes plus on average 256 bytes of padding per <em>append</em>, and none per
+ * entry. That is 0.03 % of a 1 MiB batch, and does not affect a 4 KiB fsync. The trailer needs no separate sector: a
+ * flipped bit affects either the body or the trailer, and with a body of 420 bytes or more the trailer is in a
+ * different sector than the header. Seeding the checksums with the epoch and position prevents stale, moved or forged
+ * bytes in a message body from being taken for records. Records are sector-aligned for safety, not speed: a torn write
+ * may destroy a whole sector, which must therefore contain no older data. See
+ * {@code docs/adr/0004-the-log-proves-what-was-durable.md}.
  */
 @NullMarked
 package io.argosy.raft.storage;

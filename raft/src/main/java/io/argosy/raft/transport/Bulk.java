@@ -5,47 +5,63 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Large data between peers: snapshots, and log that a replica lacks. The receiver asks for it part by part. So it
- * resumes where it broke off, the receiver sets the pace, and the sender keeps no state but the files of a snapshot.
+ * The messages for transferring snapshots and missing log entries between peers. The receiver pulls the data in chunks.
+ * It can therefore resume after a failure and control the rate, and the sender keeps no state except the snapshot's
+ * files.
  */
 public final class Bulk {
 
-    /** Largest part to ask for. */
+    /** The maximum chunk size that a request may ask for. */
     public static final int PART_BYTES_MAX = 1 << 20;
 
     private Bulk() {}
 
     public sealed interface Request {}
 
-    /** Which snapshot do you have? One is taken if there is none that can be used. */
+    /** Requests the manifest of the peer's snapshot. The peer takes a snapshot if it has no usable one. */
     public record OpenSnapshot() implements Request {}
 
-    /** @param snapshot as named by {@link Snapshot} */
+    /**
+     * Requests a chunk of a snapshot file.
+     *
+     * @param snapshot the ID from the {@link Snapshot} response
+     */
     public record ReadSnapshot(long snapshot, int file, long offset, int bytes) implements Request {}
 
     /**
-     * Entries of the log, in order.
+     * Requests consecutive log entries.
      *
-     * @param toIndex last one wanted
-     * @param bytesMax at least one comes, however large
+     * @param toIndex the last index requested
+     * @param bytesMax the size limit; at least one entry is returned regardless
      */
     public record ReadLog(long fromIndex, long toIndex, int bytesMax) implements Request {}
 
     public sealed interface Answer {}
 
-    /** @param manifest as the storage encodes it */
+    /**
+     * The response to {@link OpenSnapshot}.
+     *
+     * @param manifest the encoded snapshot manifest
+     */
     public record Snapshot(long id, ByteBuffer manifest) implements Answer {}
 
-    /** @param crc CRC-32C of the bytes as they were read from the disk */
+    /**
+     * A chunk of a snapshot file.
+     *
+     * @param crc the CRC-32C of the bytes as read from the sender's disk
+     */
     public record Part(ByteBuffer bytes, int crc) implements Answer {}
 
     /**
-     * @param prevTerm term of the entry before the first, or {@link #TERM_UNKNOWN}
-     * @param firstIndex lowest index of the giver's file that holds the last one wanted: a good place to begin
-     * @param committedIndex entries up to it are committed; those after it are merely in the sender's log
+     * A chunk of consecutive log entries.
+     *
+     * @param prevTerm the term of the entry before the first one, or {@link #TERM_UNKNOWN}
+     * @param firstIndex the first index of the sender's segment that contains the last requested entry, where a
+     *     backfill should start
+     * @param committedIndex the sender's commit index; later entries are not known to be committed
      */
     public record LogPart(long prevTerm, long firstIndex, long committedIndex, List<Entry> entries) implements Answer {
-        /** The giver lost it itself. */
+        /** Indicates that the sender has lost the previous term. */
         public static final long TERM_UNKNOWN = -1;
 
         public LogPart {
@@ -53,20 +69,20 @@ public final class Bulk {
         }
     }
 
-    /** Not an error: others may have it. */
+    /** The peer cannot provide the data. Another peer may still have it. */
     public record Refused(Reason reason, String text) implements Answer {}
 
-    /** Why nothing was given. */
+    /** The reason why a peer cannot provide the data. */
     public enum Reason {
-        /** The snapshot was dropped meanwhile: open one again. */
+        /** The snapshot was deleted, so the receiver must open a new one. */
         GONE,
-        /** The sender's log begins after it. */
+        /** The sender has trimmed the requested entry. */
         TRIMMED,
-        /** The sender's log ends before it. */
+        /** The sender's log ends before the requested entry. */
         NEVER_HAD,
-        /** It is damaged at the giver as well. */
+        /** The requested entry is also corrupt on the sender. */
         DAMAGED,
-        /** Busy, or failed for another reason: ask again later. */
+        /** The sender is busy or had another failure. The request can be retried later. */
         LATER
     }
 }

@@ -17,7 +17,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** {@link Bulk} on the wire. */
+/** Converts {@link Bulk} requests and responses to and from protobuf. */
 final class BulkCodec {
 
     private BulkCodec() {}
@@ -138,7 +138,7 @@ final class BulkCodec {
         };
     }
 
-    /** Each frame has its own checksums. */
+    /** Decodes entry frames and verifies the checksums of each. */
     private static List<Entry> entries(ByteBuffer frames) throws BadFrameException {
         List<Entry> entries = new ArrayList<>();
         while (frames.hasRemaining()) {

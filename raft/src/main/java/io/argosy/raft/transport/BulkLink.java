@@ -11,12 +11,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The connection for {@link Bulk} to one peer: one of its own, so that no append waits for a part (R43). Made when it
- * is first needed, and again after any failure, because the proof of the secret belongs to a connection.
+ * A dedicated connection to one peer for {@link Bulk} transfers, so that appends never wait behind a chunk (R43). It is
+ * opened on first use and replaced after any failure, because authentication is per connection.
  */
 final class BulkLink implements AutoCloseable {
 
-    /** Also covers taking a snapshot. */
+    /** The request timeout, which includes the time for the peer to take a snapshot. */
     private static final long CALL_SECONDS = 60;
 
     private final InetSocketAddress address;

@@ -20,12 +20,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/** Between the core's messages and the generated ones. */
+/** Converts the core's Raft messages to and from protobuf. */
 final class FrameCodec {
 
     private FrameCodec() {}
 
-    /** The frame cannot be understood, or an entry in it is damaged; nothing of it may be used. */
+    /** Thrown when a frame is malformed or contains a corrupt entry. No part of the frame may be used. */
     static final class BadFrameException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -188,7 +188,7 @@ final class FrameCodec {
         };
     }
 
-    /** The entries are views of the frame's bytes. */
+    /** Decodes the request's entries as views of the frame's bytes, without copying. */
     private static List<Entry> entries(AppendRequest append) throws BadFrameException {
         ByteBuffer bytes = ArrayView.of(append.getEntries());
         int count = append.getEntryCount();
@@ -230,7 +230,7 @@ final class FrameCodec {
 
     private static Message.Refusal decode(VoteRefusal refusal) {
         return switch (refusal) {
-            // A reason that a newer version has and this one does not know is for people only.
+            // An unknown reason from a newer version can be ignored, because reasons are only informational.
             case VOTE_REFUSAL_NONE, UNRECOGNIZED -> Message.Refusal.NONE;
             case VOTE_REFUSAL_LEADER_ALIVE -> Message.Refusal.LEADER_ALIVE;
             case VOTE_REFUSAL_LOG_BEHIND -> Message.Refusal.LOG_BEHIND;

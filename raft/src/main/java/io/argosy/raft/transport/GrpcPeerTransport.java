@@ -66,12 +66,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Peers over gRPC. A replica sends everything, answers included, on the streams that it has dialed itself; the only
- * thing that comes back on a stream is the echo of its opening. So each direction of a pair lives and breaks alone,
- * and the session in appends and their answers tells old from new (R27).
+ * The gRPC implementation of {@link PeerTransport}. A replica sends all messages, including responses, on the streams
+ * that it opened itself. A stream carries back only the acknowledgement of its opening. Each direction between two
+ * peers therefore fails independently, and the session ID in appends and their responses identifies stale ones (R27).
  *
- * <p>A stream is accepted if version, group UUID and receiver match and the sender's id is not another store's;
- * strangers are told what differs. Connections are guarded by the cluster secret.
+ * <p>Connections are authenticated with the cluster secret. A stream is accepted if the version, group UUID and
+ * receiver ID match, and the sender's ID does not belong to another store. Otherwise the rejection says what differs.
  */
 public final class GrpcPeerTransport implements PeerTransport {
 
@@ -97,13 +97,13 @@ public final class GrpcPeerTransport implements PeerTransport {
     private final LongSupplier nanoClock;
     private final GroupClock clock;
 
-    /** Peers that take no streams of this process, with their reasons. */
+    /** The peers that reject this process's streams, with their reasons. */
     private final Map<ReplicaId, String> turnedAwayBy = new ConcurrentHashMap<>();
 
     private final ScheduledThreadPoolExecutor timer;
     private final Map<ReplicaId, BulkLink> bulkLinks = new LinkedHashMap<>();
     private final StreamLink.Dialing dialing;
-    /** Written under the monitor. */
+    /** Modified only while holding the monitor. */
     private final Map<ReplicaId, Map<StreamKind, StreamLink>> links = new ConcurrentHashMap<>();
 
     private final Map<ReplicaId, InetSocketAddress> learned = new ConcurrentHashMap<>();
@@ -117,9 +117,11 @@ public final class GrpcPeerTransport implements PeerTransport {
     private record StreamKey(ReplicaId from, StreamKind kind) {}
 
     /**
-     * @param random spreads reconnects and seeds the sessions: they must differ from those of the process before
-     * @param nanoClock monotonic, paces log lines
-     * @param clock is told what the clocks of the peers say
+     * Creates a transport with recovery epoch 0 and no additional services.
+     *
+     * @param random adds jitter to reconnects and seeds the session IDs, which must differ from the previous process's
+     * @param nanoClock a monotonic clock, used to rate-limit log lines
+     * @param clock receives the samples of the peers' clocks
      */
     public GrpcPeerTransport(
             RaftConfig config,
@@ -140,10 +142,11 @@ public final class GrpcPeerTransport implements PeerTransport {
     }
 
     /**
-     * As above, with room for services of the layer above on the same guarded listener.
+     * Creates a transport whose authenticated listener also hosts services of the layer above.
      *
-     * @param recoveryEpoch of the store; peers of another one are refused
-     * @param moreServices may be filled after the start: what is above needs the node, and the node this
+     * @param recoveryEpoch supplies the store's recovery epoch; peers with a different epoch are rejected
+     * @param moreServices the additional services, which may be registered after startup because they depend on the
+     *     node
      */
     public GrpcPeerTransport(
             RaftConfig config,
@@ -196,7 +199,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         links.keySet().forEach(this::askForTime);
     }
 
-    /** An older replica does not know the question, and its clock is not compared. */
+    /** Samples the peer's clock. Older versions do not support this request, so their clocks are not compared. */
     private void askForTime(ReplicaId peer) {
         Optional.ofNullable(links.get(peer))
                 .flatMap(byKind ->
@@ -227,7 +230,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
     }
 
-    /** Dials a peer that has no links yet, if its address is known. */
+    /** Connects to a peer that has no streams yet, if its address is known. */
     private synchronized void connect(ReplicaId peer) {
         boolean retired = membership.filter(m -> m.isRetired(peer)).isPresent();
         if (closed || retired || peer.equals(config.self()) || links.containsKey(peer) || listener.isEmpty()) {
@@ -251,7 +254,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         byKind.values().forEach(link -> schedule(link::dial, 0));
     }
 
-    /** Those that are still retired: a truncation may have brought one back. */
+    /** Closes the streams to the peers that are still removed. A truncation may have reverted a removal. */
     private void disconnect(List<ReplicaId> gone) {
         List<StreamLink> ended = new ArrayList<>();
         synchronized (this) {
@@ -279,7 +282,10 @@ public final class GrpcPeerTransport implements PeerTransport {
         learned.put(peer, Addresses.unresolved(address));
     }
 
-    /** Our configuration rules (D5), then the log, then what the peer said itself. */
+    /**
+     * Resolves a peer's address from the local configuration (D5), the membership, or the peer's own report, in that
+     * order.
+     */
     private Optional<InetSocketAddress> addressOf(ReplicaId peer) {
         Optional<InetSocketAddress> configured =
                 Optional.ofNullable(config.peers().get(peer));
@@ -356,13 +362,16 @@ public final class GrpcPeerTransport implements PeerTransport {
                 .build();
     }
 
-    /** Sent so that a peer that doesn't know this replica yet can answer. */
+    /** Returns this replica's address, which is sent so that a peer that does not know this replica yet can respond. */
     private String ownAddress() {
         InetSocketAddress own = Objects.requireNonNull(config.peers().get(config.self()));
         return Addresses.text(own);
     }
 
-    /** Another process answers at the peer's address: what was opened by one before it, or by a copy, ends. */
+    /**
+     * Closes the peer's inbound streams that come from a process other than the one at its address: a previous process,
+     * or one with a copy of its store.
+     */
     private void endStreamsOfOthers(ReplicaId peer) {
         for (StreamKind kind : StreamKind.values()) {
             InboundStream stream = inbound.get(new StreamKey(peer, kind));
@@ -373,7 +382,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
     }
 
-    /** The incarnation of the process that answers at the peer's address now; 0 if it does not say. */
+    /** Queries the incarnation ID of the process at the peer's address. The result is 0 if it reports none. */
     private CompletableFuture<Long> incarnationAt(ReplicaId peer) {
         return call(peer, stub -> stub.describeStore(DescribeStoreRequest.getDefaultInstance()))
                 .thenApply(DescribeStoreResponse::getIncarnation);
@@ -383,7 +392,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         return addressOf(peer).map(Addresses::text).orElse("an unknown address");
     }
 
-    /** A peer that dialed us and that neither the configuration nor the membership names: answers must reach it. */
+    /** Connects back to a peer that is in neither the configuration nor the membership, so that responses reach it. */
     private void learn(ReplicaId peer, String address) {
         if (address.isEmpty() || links.containsKey(peer)) {
             return;
@@ -396,7 +405,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
     }
 
-    /** Rare calls, before there are streams: each on a connection of its own. */
+    /** Makes a one-off request on a new connection. Used for rare requests before streams exist. */
     private <T> CompletableFuture<T> call(
             ReplicaId peer, Function<RaftPeerGrpc.RaftPeerFutureStub, ListenableFuture<T>> call) {
         Optional<InetSocketAddress> address = addressOf(peer);
@@ -451,37 +460,36 @@ public final class GrpcPeerTransport implements PeerTransport {
         return ByteString.copyFrom(membership.encode());
     }
 
-    /** Of this process, as its peers hear it. */
+    /** Returns the incarnation ID with which this process identifies itself to its peers. */
     public long incarnation() {
         return incarnations.own();
     }
 
     /**
-     * Why this process is kept out of its group, if its peers take it for one that runs with a copy of a replica's
-     * store.
+     * Returns the rejection reason if peers consider this process a duplicate that runs on a copy of a replica's store.
      */
     public Optional<String> keptOut() {
         return incarnations.refusal();
     }
 
-    /** Why peers take no streams of this process, if any doesn't: another secret, group or program. */
+    /** Returns the reason if a peer rejects this process's streams, such as a different secret, group or version. */
     public Optional<String> turnedAway() {
         return turnedAwayBy.entrySet().stream()
                 .findFirst()
                 .map(peer -> "replica " + peer.getKey() + " rejects connections from this replica: " + peer.getValue());
     }
 
-    /** Processes that this replica has found to run with a copy of a peer's store. */
+    /** Returns the number of processes that this replica has found running on a copy of a peer's store. */
     public long copiesSeen() {
         return incarnations.copiesSeen();
     }
 
-    /** Those that have tried to reach this replica lately, for people. */
+    /** Returns descriptions of the duplicate processes that recently tried to connect, for operators. */
     public List<String> copiesLately() {
         return incarnations.copiesLately(nanoClock.getAsLong());
     }
 
-    /** The port it listens on; differs from the configured one if that is 0. */
+    /** Returns the bound port, which differs from the configured port if that is 0. */
     public int port() {
         return server.map(Server::getPort).orElseThrow(() -> new IllegalStateException("not started"));
     }
@@ -559,7 +567,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     private final class LinkEvents implements StreamLink.Events {
         private final ReplicaId peer;
         private final StreamKind kind;
-        /** Shared by the peer's links: it was seen alive since it was last reported dead. */
+        /** Whether the peer was seen alive since it was last reported dead. Shared by all streams to the peer. */
         private final AtomicBoolean up;
 
         private final PeerListener toTell;
@@ -580,7 +588,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             if (kind == StreamKind.APPEND) {
                 toTell.peerReset(peer, session);
             } else {
-                askForTime(peer); // It may lead before the next second.
+                askForTime(peer); // This replica may be elected before the next periodic clock check.
             }
         }
 
@@ -719,14 +727,14 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
     }
 
-    /** A stream that a peer opened. gRPC calls it from one thread at a time. */
+    /** A stream that a peer opened. gRPC invokes its callbacks from one thread at a time. */
     private final class InboundStream implements StreamObserver<RaftFrame> {
 
         private final StreamKind kind;
         private final StreamObserver<RaftFrame> answers;
         private final PeerListener toTell;
         /**
-         * Written by one thread at a time: gRPC's, or the one that found out which process answers at the peer's
+         * The accepted sender. Set by the gRPC thread, or by the thread that verified the process at the peer's
          * address.
          */
         private volatile Optional<ReplicaId> from = Optional.empty();
@@ -765,7 +773,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             StreamOpen open = frame.getOpen();
             Optional<Status> refusal = refusal(open);
             if (refusal.isPresent()) {
-                // Not logged before this store has a group: until then the first stream of every peer ends here.
+                // Log only once this store has a group. Before that, every peer's first stream is rejected here.
                 if (membership.isPresent()) {
                     authenticator.logRefusal(
                             PeerAuthenticator.REMOTE_ADDRESS.get(),
@@ -781,7 +789,8 @@ public final class GrpcPeerTransport implements PeerTransport {
             } else if (incarnations.isCopy(sender, incarnation)) {
                 refuseCopy(sender, open);
             } else {
-                // Restarted, or one of two: the peer sends nothing before it has its answer.
+                // The peer has restarted or is duplicated. Checking asynchronously is safe, because it waits for the
+                // response.
                 var unused = incarnationAt(sender).whenComplete((there, failure) -> {
                     if (failure == null && there != 0 && there != incarnation) {
                         refuseCopy(sender, open);
@@ -825,7 +834,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             }
         }
 
-        /** May come from the thread of a newer stream. */
+        /** Closes the stream with an error. May be called from the thread of a newer stream. */
         private void end(Status status) {
             end(status, new Metadata());
         }

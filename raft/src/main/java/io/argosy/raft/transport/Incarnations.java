@@ -9,29 +9,33 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Tells a peer from another process that runs with a copy of its store. Each process has a number of its own, which
- * streams name at both ends; 0 where an older program does not. The peer is the process that answers at its address.
- * Another one that claims to be it is kept out: it would vote a second time, and take the other's answers for its own.
+ * Detects a duplicate process that runs on a copy of a peer's store. Each process has a random incarnation ID, which
+ * both ends of a stream exchange; older versions send 0. The real peer is the process at the peer's address. A
+ * duplicate is rejected, because it could vote a second time and mistake the real peer's responses for its own.
  * Thread-safe.
  */
 final class Incarnations {
 
     private final long own;
     private final Map<StreamKey, Long> reached = new ConcurrentHashMap<>();
-    /** The newest one for each peer. */
+    /** The most recently detected duplicate of each peer. */
     private final Map<ReplicaId, Copy> copies = new ConcurrentHashMap<>();
 
     private final Map<ReplicaId, String> refusedBy = new ConcurrentHashMap<>();
     private final AtomicLong copiesSeen = new AtomicLong();
 
-    /** A copy that runs dials again every few seconds. */
+    /** How long a duplicate counts as recent. A running duplicate reconnects every few seconds. */
     private static final long LATELY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private record Copy(long incarnation, String text, long seenNanos) {}
 
     private record StreamKey(ReplicaId peer, StreamKind kind) {}
 
-    /** @param own of this process, not 0 */
+    /**
+     * Creates a detector.
+     *
+     * @param own the non-zero incarnation ID of this process
+     */
     Incarnations(long own) {
         this.own = own;
     }
@@ -40,7 +44,7 @@ final class Incarnations {
         return own;
     }
 
-    /** A stream to the peer's address is open. An older program sends back what it was sent. */
+    /** Records the incarnation ID at the peer's address when a stream opens. An older version echoes our own ID. */
     void reached(ReplicaId peer, StreamKind kind, long incarnation) {
         refusedBy.remove(peer);
         if (incarnation != 0 && incarnation != own) {
@@ -53,8 +57,8 @@ final class Incarnations {
     }
 
     /**
-     * Streams are open to the peer's address, and another process answers there: either it was restarted, or there are
-     * two.
+     * Returns whether the open streams to the peer's address lead to a different incarnation, which means that the peer
+     * has restarted or is duplicated.
      */
     boolean isElsewhere(ReplicaId peer, long incarnation) {
         boolean answers = false;
@@ -69,8 +73,10 @@ final class Incarnations {
     }
 
     /**
-     * @param text for people
-     * @return whether it was not known yet
+     * Records a duplicate process.
+     *
+     * @param text a description for operators
+     * @return whether this duplicate is new
      */
     boolean foundCopy(ReplicaId peer, long incarnation, String text, long nowNanos) {
         Copy before = copies.put(peer, new Copy(incarnation, text, nowNanos));
@@ -93,15 +99,15 @@ final class Incarnations {
                 .toList();
     }
 
-    /** Processes that were found to run with a copy of a peer's store. */
+    /** Returns the number of duplicate processes detected. */
     long copiesSeen() {
         return copiesSeen.get();
     }
 
     /**
-     * The peer takes this process for a copy.
+     * Records that the peer rejects this process as a duplicate.
      *
-     * @return whether no other peer did so before
+     * @return whether this is the first such rejection
      */
     boolean refusedBy(ReplicaId peer, String reason) {
         boolean first = refusedBy.isEmpty();
@@ -109,7 +115,7 @@ final class Incarnations {
         return first;
     }
 
-    /** Why this process is kept out of its group, if it is. */
+    /** Returns the reason if a peer rejects this process as a duplicate. */
     Optional<String> refusal() {
         return refusedBy.values().stream().findFirst();
     }

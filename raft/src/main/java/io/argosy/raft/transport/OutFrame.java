@@ -14,8 +14,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * A {@link RaftFrame} on its way out. Serialized as the generated class would, except that the entries of an append
- * go from their payload buffers straight into the network buffer.
+ * An outgoing {@link RaftFrame}. It has the same encoding as the generated class, but writes the entries of an append
+ * directly from their payload buffers into the network buffer.
  */
 final class OutFrame {
 
@@ -83,7 +83,7 @@ final class OutFrame {
         }
     }
 
-    /** Outgoing only: the caller of a peer sends these and receives {@link RaftFrame}s. */
+    /** Serializes outgoing frames only. Incoming frames are parsed as {@link RaftFrame}. */
     static final class OutFrameMarshaller implements MethodDescriptor.Marshaller<OutFrame> {
         @Override
         public InputStream stream(OutFrame frame) {

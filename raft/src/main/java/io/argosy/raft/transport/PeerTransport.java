@@ -7,25 +7,26 @@ import io.argosy.raft.core.Message;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Carries messages between replicas. Nothing blocks; what can't be sent is dropped. */
+/** Sends messages between replicas. No method blocks, and a message that cannot be sent is dropped. */
 public interface PeerTransport extends AutoCloseable {
 
-    /** Opens the listener and begins to connect; the listener's methods are called on transport threads. */
+    /** Starts listening and connecting. The listener's methods are called on transport threads. */
     void start(PeerListener listener);
 
-    /** Appends and their answers go on the append connection, everything else on the control connection. */
+    /**
+     * Sends a message. Appends and their responses use the append connection, and all others the control connection.
+     */
     void send(ReplicaId to, Message message);
 
     /**
-     * From now on streams name this group and go to all its members. They are accepted from any store of the group
-     * whose id it doesn't give to another store (R36): a replica that just joined may not be in our log yet. Called
-     * when the store belongs to a group, and again when the membership changed; streams to removed replicas end a
-     * little later.
+     * Opens streams to all members of the group. Called when the store joins a group, and after each membership change;
+     * streams to removed replicas close shortly afterwards. Inbound streams are accepted from any store of the group
+     * unless its ID belongs to another store (R36), because a new replica may not be in the local log yet.
      */
     void joinGroup(Membership membership);
 
     /**
-     * Where a replica is reached that neither the configuration nor the membership names yet.
+     * Sets the address of a replica that is in neither the configuration nor the membership yet.
      *
      * @throws IllegalArgumentException if the address is not host:port
      */
@@ -35,10 +36,14 @@ public interface PeerTransport extends AutoCloseable {
 
     CompletableFuture<Void> adoptGroup(ReplicaId peer, String groupName, Membership membership);
 
-    /** Asks a peer for a part of something large; fails if the peer can't be reached, is not answered in a minute. */
+    /**
+     * Requests snapshot or log data from a peer. Fails if the peer is unreachable or does not respond within a minute.
+     */
     CompletableFuture<Bulk.Answer> bulk(ReplicaId peer, Bulk.Request request);
 
-    /** This replica's clock differs from those of most others: another one should lead, if it can (R62). */
+    /**
+     * Returns whether the local clock differs from the majority's, so that another replica should be the leader (R62).
+     */
     default boolean hasWrongClock() {
         return false;
     }
@@ -46,32 +51,36 @@ public interface PeerTransport extends AutoCloseable {
     @Override
     void close();
 
-    /** @param membership empty while the store belongs to no group */
+    /**
+     * The identity and group of a replica's store.
+     *
+     * @param membership empty while the store belongs to no group
+     */
     record StoreDescription(Member member, Optional<Membership> membership) {}
 
-    /** What the transport tells the node, which may use the thread for a turn of its loop: hold no lock. */
+    /** Receives transport events. The transport must hold no lock during a call, which may run the event loop. */
     interface PeerListener {
 
         void received(ReplicaId from, Message message);
 
-        /** A new append stream to the peer is open. */
+        /** Called when a new append stream to the peer has opened. */
         void peerReset(ReplicaId peer, long session);
 
-        /** The append stream to the peer broke. */
+        /** Called when the append stream to the peer has broken. */
         void peerUnreachable(ReplicaId peer);
 
-        /** The peer's connection was reset and a new one is refused: its process has died. */
+        /** Called when the peer's process has died: its connection was reset and a new one is refused. */
         void peerLost(ReplicaId peer);
 
-        /** A peer asks for a part of something large; the answer may take as long as the disk does. */
+        /** Handles a peer's request for snapshot or log data. The response may wait for disk I/O. */
         CompletableFuture<Bulk.Answer> bulk(ReplicaId from, Bulk.Request request);
 
         StoreDescription describeStore();
 
-        /** Completes once the store has adopted the group durably. */
+        /** Joins this store to the group. The future completes once that is durable. */
         CompletableFuture<Void> adoptGroup(String groupName, Membership membership);
 
-        /** As above, into a group that was recovered by force. */
+        /** Like {@link #adoptGroup(String, Membership)}, for a group that was forcibly recovered. */
         default CompletableFuture<Void> adoptGroup(String groupName, Membership membership, long recoveryEpoch) {
             return adoptGroup(groupName, membership);
         }

@@ -6,7 +6,7 @@ import io.argosy.raft.core.Message;
 import io.argosy.wire.grpc.AliasingMarshaller;
 import io.grpc.MethodDescriptor;
 
-/** Each kind has a connection of its own, so that no heartbeat waits for a large message (R43). */
+/** The type of a peer stream. Each has its own connection, so that heartbeats never wait for large appends (R43). */
 enum StreamKind {
     CONTROL,
     APPEND;

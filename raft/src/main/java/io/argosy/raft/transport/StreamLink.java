@@ -31,13 +31,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps one stream to one peer open: dials, proves the secret, opens the stream, and starts over when it breaks. Each
- * attempt has a channel of its own, so that one channel is one connection and the reason why it ended is known; gRPC's
- * own reconnecting would hide it and wait a second.
+ * Maintains one outbound stream to a peer: connects, authenticates, opens the stream, and reconnects when it breaks.
+ * Each attempt uses a new channel, so that the reason for a disconnect is known. gRPC's own reconnection would hide
+ * that reason and wait a second.
  *
- * <p>A gRPC call may not be written to by two threads at once, and the loop, the log writer and network threads all
- * do. A queue with a thread of its own would add a hand-over to each message, hence the monitor; it is held for the
- * time it takes to copy one message into network buffers, and never while calling the {@link Events}.
+ * <p>The event loop, the log writer and network threads all send, but a gRPC call allows only one writer at a time. A
+ * monitor serializes them, because a queue would add a thread hand-off to each message. The monitor is held only while
+ * one message is copied into network buffers, and never while calling {@link Events}.
  */
 final class StreamLink {
 
@@ -48,26 +48,28 @@ final class StreamLink {
     private static final int KNOCK_MILLIS = 100;
     private static final int READY_BYTES = 256 << 10;
 
-    /**
-     * In the trailers of a stream that is refused because the caller's process is not the replica that it claims to be.
-     */
+    /** The trailer that marks a rejection because the caller is a duplicate of the replica that it claims to be. */
     static final Metadata.Key<String> COPY = Metadata.Key.of("argosy-copy", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** Called without any lock held. */
+    /** Callbacks for the stream's state changes, invoked without holding a lock. */
     interface Events {
-        /** @param incarnation of the process that answered, 0 if it does not say */
+        /**
+         * Called when the peer has accepted the stream.
+         *
+         * @param incarnation the incarnation ID of the peer's process, or 0 if it reports none
+         */
         void opened(long session, long incarnation);
 
-        /** An open stream broke. */
+        /** Called when an open stream has broken. */
         void broke();
 
-        /** No process listens at the peer's address. */
+        /** Called when a connection is refused, because no process listens at the peer's address. */
         void refused();
 
-        /** The peer takes this process for one that runs with a copy of another one's store. */
+        /** Called when the peer rejects this process as a duplicate that runs on a copy of another store. */
         void takenForCopy(String reason);
 
-        /** The peer lets this process in no further: their secrets, groups or programs differ. */
+        /** Called when the peer rejects this process because of a different secret, group or version. */
         void turnedAway(String reason);
 
         long nextSession();
@@ -75,7 +77,7 @@ final class StreamLink {
         StreamOpen opening(long session);
     }
 
-    /** What every link of a transport shares. */
+    /** The connection resources that all streams of a transport share. */
     record Dialing(ScheduledExecutorService timer, PeerProver prover, RandomGenerator random, int inboundBytesMax) {}
 
     private final ReplicaId peer;
@@ -91,7 +93,11 @@ final class StreamLink {
     private boolean closed;
     private String lastReason = "";
 
-    /** @param queueBytesMax waiting for the network; when it is exceeded the stream starts over */
+    /**
+     * Creates a stream that is not connected yet.
+     *
+     * @param queueBytesMax the limit of the send queue; the stream reconnects when it is exceeded
+     */
     StreamLink(
             ReplicaId peer,
             InetSocketAddress address,
@@ -126,7 +132,7 @@ final class StreamLink {
         });
     }
 
-    /** Sends, or drops if there is no open stream. */
+    /** Sends the message, or drops it if the stream is not open. */
     void send(Message message) {
         Optional<Attempt> attempt;
         synchronized (this) {
@@ -135,7 +141,7 @@ final class StreamLink {
         attempt.ifPresent(a -> a.send(message));
     }
 
-    /** The connection of the open stream, for calls that are as short as its messages. */
+    /** Returns the channel of the open stream, for requests that are as small as the stream's messages. */
     Optional<ManagedChannel> connection() {
         Optional<Attempt> attempt;
         synchronized (this) {
@@ -144,7 +150,7 @@ final class StreamLink {
         return attempt.filter(Attempt::isOpen).map(a -> a.channel);
     }
 
-    /** Lets what was already sent leave, then ends the connection. */
+    /** Closes the connection after the messages already written have been sent. */
     void close() {
         Optional<Attempt> attempt;
         synchronized (this) {
@@ -176,7 +182,7 @@ final class StreamLink {
             }
             current = Optional.empty();
             if (wasOpen) {
-                // At once: whether the peer refuses now is how its death is told from a mere break.
+                // Reconnect immediately: a refused connection distinguishes a dead peer from a broken stream.
                 backoffMillis = 0;
                 delayMillis = 0;
             } else {
@@ -193,19 +199,22 @@ final class StreamLink {
         }
     }
 
-    /** Checks whether a process still listens there. A channel would tell as well, but take ten times as long. */
+    /**
+     * Checks with a plain socket whether a process still listens at the address. A gRPC channel takes ten times as
+     * long.
+     */
     private void knock(SocketAddress peerAddress) {
         try (Socket socket = new Socket()) {
             socket.connect(peerAddress, KNOCK_MILLIS);
         } catch (IOException e) {
-            // Anything else says nothing about the process; dialing reports it.
+            // Other errors do not show whether the process is alive. The reconnect reports them.
             if (isRefusal(e)) {
                 events.refused();
             }
         }
     }
 
-    /** Once per change: a peer that is down for an hour is one line. */
+    /** Logs a connection failure only when its reason changes, so that a long outage produces one line. */
     private void say(Status status, boolean wasOpen) {
         String reason = status.getCode() + " " + status.getDescription();
         if (!wasOpen && reason.equals(lastReason)) {
@@ -234,14 +243,17 @@ final class StreamLink {
         }
     }
 
-    /** A name that is looked up with each connection prints as unresolved. */
+    /**
+     * Formats the address as host:port. Its toString() would say "unresolved", because each connection resolves it
+     * anew.
+     */
     private String where() {
         return Addresses.text(address);
     }
 
     /**
-     * By type: the system translates its texts. Neither way of dialing waits long enough for the kernel to give up,
-     * which would be the same type.
+     * Returns whether the connection was refused, judging by the exception type because messages are localized. A
+     * kernel connect timeout has the same type, but no connection attempt here waits that long.
      */
     private static boolean isRefusal(@Nullable Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
@@ -252,7 +264,7 @@ final class StreamLink {
         return false;
     }
 
-    /** One connection, from dialing to its end. */
+    /** One connection attempt and its stream, from connecting until it ends. */
     private final class Attempt extends ClientCall.Listener<RaftFrame> {
 
         private final ManagedChannel channel;
@@ -308,7 +320,9 @@ final class StreamLink {
             }
         }
 
-        /** Writing may call {@link #onReady} on this very thread, hence the flag. */
+        /**
+         * Sends the queued frames. The flag prevents reentry, because a write may call {@link #onReady} on this thread.
+         */
         private void flush() {
             if (flushing || call.isEmpty()) {
                 return;
@@ -333,7 +347,7 @@ final class StreamLink {
             }
         }
 
-        /** The peer says one thing only: that it accepted the opening. */
+        /** Handles the only message that the peer sends on this stream: the acknowledgement of its opening. */
         @Override
         public void onMessage(RaftFrame frame) {
             synchronized (this) {

@@ -1,6 +1,7 @@
 /**
- * Peers on the wire. The only package that sees generated raft messages. May lose, duplicate and reorder: the core
- * does not care.
+ * The network transport between Raft peers: {@link io.argosy.raft.transport.PeerTransport} and its gRPC implementation.
+ * Only this package uses the generated Raft protobuf classes. Messages may be lost, duplicated or reordered, which the
+ * core tolerates. Listeners are called on network threads.
  */
 @NullMarked
 package io.argosy.raft.transport;
