@@ -28,8 +28,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.random.RandomGenerator;
 
 /**
- * Connections to one cluster, shared by the producers and consumers made from it. Thread-safe; one per process and
- * cluster is enough. Building it does not wait for the network: the first use does.
+ * The entry point of the Java client. Holds the connections to one cluster, which all producers and consumers created
+ * from it share.
+ *
+ * <p>The client is thread-safe, and one instance per process and cluster is enough. Building it does not block on the
+ * network; the first operation does. Close the client to release its connections and threads.
  */
 public final class ArgosyClient implements AutoCloseable {
 
@@ -52,15 +55,16 @@ public final class ArgosyClient implements AutoCloseable {
         this.link = new ClusterLink(settings, newIdentity(), surroundings);
     }
 
+    /** Returns a builder for a client. */
     public static Builder builder() {
         return new Builder();
     }
 
     /**
-     * The secret for {@link Builder#accessKey} in a file such as {@code argosy --user-secret-file} takes: the secret
-     * alone, or all that {@code argosy user create} has printed.
+     * Reads the secret for {@link Builder#accessKey} from a file in the format of {@code argosy --user-secret-file}:
+     * either the secret alone, or the complete output of {@code argosy user create}.
      *
-     * @throws IllegalArgumentException if the file cannot be read, or is empty
+     * @throws IllegalArgumentException if the file cannot be read or is empty
      */
     public static String readSecret(Path file) {
         try {
@@ -75,50 +79,54 @@ public final class ArgosyClient implements AutoCloseable {
         }
     }
 
+    /** Returns a builder for a producer that uses this client's connections. */
     public Producer.Builder producer() {
         return new Producer.Builder(this);
     }
 
-    /** A consumer that calls a listener. */
+    /** Returns a builder for a consumer that calls a listener for each message of the given consumer group. */
     public PushConsumer.Builder pushConsumer(String group) {
         return new PushConsumer.Builder(this, group);
     }
 
-    /** A consumer that asks for messages and acknowledges each. */
+    /** Returns a builder for a consumer with which the application receives and acknowledges messages explicitly. */
     public SimpleConsumer.Builder simpleConsumer(String group) {
         return new SimpleConsumer.Builder(this, group);
     }
 
-    /** A consumer that reads queues from offsets of its choice. */
+    /** Returns a builder for a consumer that reads queues from offsets that the application controls. */
     public PullConsumer.Builder pullConsumer(String group) {
         return new PullConsumer.Builder(this, group);
     }
 
-    /** Manages topics, consumer groups and dead letters, as this client's user. */
+    /** Returns the API that manages topics, consumer groups and dead-letter queues with this client's credentials. */
     public ArgosyAdmin admin() {
         return new ArgosyAdmin(new AdminCalls(link, newIdentity(), ArgosyAdmin.TIMEOUT_DEFAULT));
     }
 
-    /** The queues of a topic, in the cluster's fixed order. */
+    /**
+     * Returns the queues of a topic, in the order that {@link Message.Builder#queueIndex} refers to. Blocks if the
+     * topic's route is not cached.
+     */
     public List<QueueRef> queues(String topic) {
         return route(topic, settings.requestTimeout()).queues().stream()
                 .map(ArgosyClient::ref)
                 .toList();
     }
 
-    /** The cluster's replicas and leaders, as the first server that answers knows them. */
+    /** Returns the cluster's replicas and leaders, as known to the first server that responds. */
     public ClusterDescription describeCluster() {
         return describeCluster(
                 settings.requestTimeout().multipliedBy(settings.accessPoints().size()));
     }
 
-    /** As {@link #describeCluster()}, within the time, which the servers that are asked share. */
+    /** Like {@link #describeCluster()}, with a total timeout that is divided among the servers that are tried. */
     public ClusterDescription describeCluster(Duration timeout) {
         DescribeClusterResponse answer = await(link.describeCluster(timeout));
         return ClusterDescription.of(answer);
     }
 
-    /** Closes the producers and consumers made from this client, then the connections. */
+    /** Closes the producers and consumers created from this client, and then the connections. */
     @Override
     public void close() {
         for (AutoCloseable each : open) {
@@ -143,42 +151,44 @@ public final class ArgosyClient implements AutoCloseable {
         return observers;
     }
 
-    /** Of all producers. */
+    /** Returns the bytes buffered by all producers of this client. */
     long bufferedBytes() {
         return open.stream()
                 .mapToLong(each -> each instanceof Producer producer ? producer.bufferedBytes() : 0)
                 .sum();
     }
 
-    /** Of all push consumers. */
+    /** Returns the number of messages cached by all push consumers of this client. */
     long cachedMessages() {
         return open.stream()
                 .mapToLong(each -> each instanceof PushConsumer consumer ? consumer.cachedMessages() : 0)
                 .sum();
     }
 
-    /** A random number that is not 0: what a producer is known by. */
+    /** Returns a random, nonzero producer ID. */
     long newProducerId() {
         long id = random.nextLong();
         return id == 0 ? 1 : id;
     }
 
-    /** A random number from which a producer counts its messages. */
+    /** Returns a random initial value for a producer's message ID counter. */
     int newMessageId() {
         return random.nextInt();
     }
 
-    /** A random number from 0, the same for the life of this client. */
+    /**
+     * Returns a random, non-negative starting point for queue selection, which is fixed for the life of this client.
+     */
     int firstQueue() {
         return firstQueue;
     }
 
-    /** Each producer and consumer is a client of its own to the servers. */
+    /** Returns a new identity. Servers see each producer and consumer as a separate client. */
     ClientIdentity newIdentity() {
         return new ClientIdentity(idPrefix + idSequence.incrementAndGet(), settings);
     }
 
-    /** As {@link #newIdentity}, for a consumer that works on all messages of an answer at once. */
+    /** Like {@link #newIdentity}, for a consumer that processes all messages of a response concurrently. */
     ClientIdentity newIdentitySideBySide() {
         return ClientIdentity.sideBySide(idPrefix + idSequence.incrementAndGet(), settings);
     }
@@ -199,7 +209,7 @@ public final class ArgosyClient implements AutoCloseable {
         return new QueueRef(queue.topic(), queue.group(), queue.queueId());
     }
 
-    /** Waits on the caller's thread, which must not be a network thread: that thread brings the answer. */
+    /** Blocks until the future completes. Must not be called on a network thread, which has to deliver the response. */
     static <T> T await(CompletableFuture<T> future) {
         Callbacks.refuseToBlock();
         try {
@@ -212,7 +222,7 @@ public final class ArgosyClient implements AutoCloseable {
         }
     }
 
-    /** How to reach a cluster. */
+    /** Configures the connection to a cluster. Only {@link #endpoints} is required. Not thread-safe. */
     public static final class Builder {
         private List<HostPort> endpoints = List.of();
         private String namespace = "";
@@ -227,32 +237,37 @@ public final class ArgosyClient implements AutoCloseable {
 
         private Builder() {}
 
-        /** Name servers or brokers as {@code host:port}, several with commas or semicolons; port 8081 if left out. */
+        /**
+         * Sets the name servers or brokers to connect to, as {@code host:port} addresses separated by commas or
+         * semicolons. The default port is 8081.
+         */
         public Builder endpoints(String hostPorts) {
             endpoints = HostPort.parseList(hostPorts);
             return this;
         }
 
+        /** Sets the RocketMQ resource namespace that is sent with topic and group names. The default is empty. */
         public Builder namespace(String name) {
             namespace = name;
             return this;
         }
 
-        /** Signs all requests. */
+        /** Sets the access key with which all requests are signed. By default, requests are not signed. */
         public Builder accessKey(String accessKeyId, String secretKey) {
             accessKey = Optional.of(new AccessKey(accessKeyId, secretKey, Optional.empty()));
             return this;
         }
 
-        /** Encrypts connections; off by default. */
+        /** Enables or disables TLS. TLS is disabled by default. */
         public Builder tls(boolean on) {
             tls = on;
             return this;
         }
 
         /**
-         * Encrypts connections without knowing to whom: takes any certificate, such as the one that a server makes for
-         * itself at its start. Anyone between client and server can read along: use it in trusted networks only.
+         * Enables TLS without verifying the server. The client accepts any certificate, such as the self-signed one
+         * that a server generates at startup. This allows man-in-the-middle attacks, so use it only in trusted
+         * networks.
          */
         public Builder tlsToAnybody() {
             anyCertificate = true;
@@ -260,7 +275,7 @@ public final class ArgosyClient implements AutoCloseable {
             return this;
         }
 
-        /** PEM file with the authorities to trust, instead of the JVM's; switches TLS on. */
+        /** Enables TLS, and trusts the certificate authorities in the given PEM file instead of those of the JVM. */
         public Builder trustedCertificates(Path pem) {
             trustedCertificates = Optional.of(pem);
             tls = true;
@@ -268,11 +283,11 @@ public final class ArgosyClient implements AutoCloseable {
         }
 
         /**
-         * Shows a certificate to servers, which may take it for that of a user instead of an access key; switches TLS
-         * on.
+         * Enables TLS with a client certificate, which servers may accept instead of an access key to identify the
+         * user.
          *
-         * @param chain PEM file, own certificate first
-         * @param key PEM file, not encrypted
+         * @param chain the PEM file with the certificate chain, client certificate first
+         * @param key the PEM file with the unencrypted private key
          */
         public Builder certificate(Path chain, Path key) {
             certificate = Optional.of(new PemFiles(chain, key));
@@ -281,8 +296,8 @@ public final class ArgosyClient implements AutoCloseable {
         }
 
         /**
-         * How long one attempt at one server may take, 3 s by default. Below the 2.5 s for which servers hold calls
-         * while they elect a leader, elections cost attempts.
+         * Sets the timeout of one attempt on one server. The default is 3 s. Servers hold requests for up to 2.5 s
+         * during a leader election, so a timeout below that makes attempts fail during elections.
          */
         public Builder requestTimeout(Duration timeout) {
             requestTimeout = Checks.positive(timeout, "requestTimeout");
@@ -290,8 +305,8 @@ public final class ArgosyClient implements AutoCloseable {
         }
 
         /**
-         * The time of day, for delays, ids and signatures; that of the system by default. For tests in which time
-         * passes: it must agree with the cluster's.
+         * Sets the wall clock used for delays, message IDs and signatures. The default is the system clock. This is
+         * meant for tests that advance time; the clock must agree with the cluster's.
          */
         public Builder clock(InstantSource source) {
             clock = source;
@@ -304,8 +319,10 @@ public final class ArgosyClient implements AutoCloseable {
         }
 
         /**
-         * @throws IllegalStateException if no endpoint was given
-         * @throws IllegalArgumentException if certificates or the key cannot be read
+         * Creates the client without waiting for a connection.
+         *
+         * @throws IllegalStateException if no endpoint was set
+         * @throws IllegalArgumentException if a certificate or the private key cannot be read
          */
         public ArgosyClient build() {
             if (endpoints.isEmpty()) {

@@ -5,7 +5,14 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 
 /**
- * Something the client was asked to do did not happen, or is not known to have happened. The message says what to do.
+ * Signals that an operation failed or that its outcome is unknown. The subclass tells whether a retry is safe:
+ * <ul>
+ *   <li>{@link NotReachable}, {@link Busy} and {@link BufferFull}: the operation had no effect and can be retried.
+ *   <li>{@link UnknownOutcome}: the operation may have taken effect, so a retry may create a duplicate.
+ *   <li>{@link Refused} and {@link Closed}: a retry fails again until the cause is fixed.
+ * </ul>
+ *
+ * <p>This class itself is thrown when a waiting thread is interrupted. The operation may then still complete.
  */
 public class ArgosyException extends RuntimeException {
 
@@ -20,24 +27,31 @@ public class ArgosyException extends RuntimeException {
         this.retryable = retryable;
     }
 
-    /** @param traced whether it has a stack trace; one without can be thrown again and again, by any thread */
+    /**
+     * Creates an exception that optionally has no stack trace.
+     *
+     * @param traced whether to record a stack trace; an exception without one can be reused by any thread
+     */
     private ArgosyException(String message, int code, boolean retryable, boolean traced) {
         super(message, null, traced, traced);
         this.code = code;
         this.retryable = retryable;
     }
 
-    /** The protocol's status code, for instance 40402 for an unknown topic; 0 if no server answered. */
+    /** Returns the RocketMQ status code, for example 40402 for an unknown topic, or 0 if no server returned one. */
     public final int code() {
         return code;
     }
 
-    /** Whether the same request may succeed later. */
+    /**
+     * Returns whether the same request may succeed later. This does not mean that a retry is free of duplicates: see
+     * {@link UnknownOutcome}.
+     */
     public final boolean retryable() {
         return retryable;
     }
 
-    /** No server could be reached. Nothing happened. */
+    /** No server could be reached. The operation had no effect and is safe to retry. */
     public static final class NotReachable extends ArgosyException {
         private static final long serialVersionUID = 1L;
 
@@ -51,7 +65,10 @@ public class ArgosyException extends RuntimeException {
         }
     }
 
-    /** A server understood the request and refused it; {@link #code()} says why. Nothing happened. */
+    /**
+     * A server, or the client's own validation, rejected the request; {@link #code()} gives the reason. The operation
+     * had no effect, and a retry fails again until the cause is fixed.
+     */
     public static final class Refused extends ArgosyException {
         private static final long serialVersionUID = 1L;
 
@@ -65,7 +82,7 @@ public class ArgosyException extends RuntimeException {
         }
     }
 
-    /** The cluster could not serve the request until its time was over. Nothing happened. */
+    /** The cluster could not serve the request before its timeout. The operation had no effect and is safe to retry. */
     public static final class Busy extends ArgosyException {
         private static final long serialVersionUID = 1L;
 
@@ -79,7 +96,10 @@ public class ArgosyException extends RuntimeException {
         }
     }
 
-    /** Time ran out after the request had left: it may or may not have happened. */
+    /**
+     * The request timed out after it was sent, so it may or may not have taken effect. Sending the message again may
+     * create a duplicate.
+     */
     public static final class UnknownOutcome extends ArgosyException {
         private static final long serialVersionUID = 1L;
 
@@ -94,8 +114,11 @@ public class ArgosyException extends RuntimeException {
     }
 
     /**
-     * The producer's buffer stayed full: messages are accepted faster than the cluster takes them. Not sent. It has no
-     * stack trace if the producer does not wait for room, because then it may come for each of very many messages.
+     * The producer's buffer stayed full, because the application sends faster than the cluster accepts. The message was
+     * not sent and is safe to retry.
+     *
+     * <p>If the producer does not wait for buffer space, this exception has no stack trace, because it may then occur
+     * for a very large number of messages.
      */
     public static final class BufferFull extends ArgosyException {
         private static final long serialVersionUID = 1L;
@@ -110,7 +133,7 @@ public class ArgosyException extends RuntimeException {
         }
     }
 
-    /** The client, producer or consumer was closed. */
+    /** The client, producer or consumer is closed. A message that was in flight at the time may have been stored. */
     public static final class Closed extends ArgosyException {
         private static final long serialVersionUID = 1L;
 
@@ -135,7 +158,7 @@ public class ArgosyException extends RuntimeException {
         return exception;
     }
 
-    /** Whatever a future failed with, as one of ours. */
+    /** Unwraps the failure of a future and converts it to the exception that the application sees. */
     static RuntimeException of(Throwable failure) {
         Throwable cause = failure;
         while ((cause instanceof CompletionException || cause instanceof ExecutionException)
@@ -151,7 +174,7 @@ public class ArgosyException extends RuntimeException {
         return cause instanceof RuntimeException runtime ? runtime : new IllegalStateException(cause);
     }
 
-    /** The same failure with the stack trace of the caller that gets it: one failure can end many sends. */
+    /** Returns a copy with the current caller's stack trace, because one failure can be reported to many sends. */
     ArgosyException again() {
         return new ArgosyException(getMessage(), code, retryable);
     }

@@ -17,25 +17,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Reports to Micrometer what the producers and push consumers of a client do, also those that were made earlier:
- * {@code new ArgosyMetrics(client).bindTo(registry)}. This class alone needs {@code io.micrometer:micrometer-core},
- * which the program brings. Thread-safe.
- *
+ * Reports the metrics of a client's producers and push consumers to Micrometer, including those created earlier:
+ * {@code new ArgosyMetrics(client).bindTo(registry)}. Only this class needs {@code io.micrometer:micrometer-core},
+ * which the application must provide. Thread-safe.
  * <ul>
- *   <li>{@code argosy.client.sends}, a timer by {@code topic} and {@code outcome}: from the call until the message is
- *       stored or has failed. Messages that are sent {@link Together} are not counted.
- *   <li>{@code argosy.client.buffered}: bytes that producers have accepted and the cluster has not acknowledged.
- *   <li>{@code argosy.client.listener}, a timer by {@code group}, {@code topic} and {@code outcome}: calls of
- *       listeners.
- *   <li>{@code argosy.client.cached}: messages that push consumers have received and not finished.
+ *   <li>{@code argosy.client.sends}: a timer, tagged with {@code topic} and {@code outcome}, from the send call until
+ *       the message is stored or has failed. Atomic sends ({@link Together}) are not counted.
+ *   <li>{@code argosy.client.buffered}: the bytes that producers have accepted and the cluster has not acknowledged.
+ *   <li>{@code argosy.client.listener}: a timer of listener calls, tagged with {@code group}, {@code topic} and
+ *       {@code outcome}.
+ *   <li>{@code argosy.client.cached}: the messages that push consumers have received and not finished processing.
  * </ul>
  */
 public final class ArgosyMetrics implements MeterBinder, AutoCloseable {
 
-    /** Of each of the two kinds. Names of topics may come from outside, and sends to unknown ones count too. */
+    /** The maximum number of timers of each kind. Topic names may be external input, and unknown topics count too. */
     static final int TIMERS_MAX = 1_000;
 
-    /** The topic of what finds no timer of its own; no topic can have this name. */
+    /** The topic tag used once the timer limit is reached. It is not a valid topic name. */
     private static final String OTHER_TOPICS = "(other)";
 
     private final ArgosyClient client;
@@ -43,17 +42,22 @@ public final class ArgosyMetrics implements MeterBinder, AutoCloseable {
     /** Guarded by this object. */
     private final List<Binding> bindings = new ArrayList<>();
 
+    /** Creates the metrics of a client, without additional tags. */
     public ArgosyMetrics(ArgosyClient client) {
         this(client, Tags.empty());
     }
 
-    /** @param tags of all meters; they tell the clients of one registry apart */
+    /**
+     * Creates the metrics of a client, with additional tags.
+     *
+     * @param tags the tags added to all meters, which distinguish clients that share a registry
+     */
     public ArgosyMetrics(ArgosyClient client, Iterable<Tag> tags) {
         this.client = client;
         this.tags = Tags.of(tags);
     }
 
-    /** Begins to report. Binding the same registry again changes nothing. */
+    /** Starts reporting to the registry. Binding the same registry again has no effect. */
     @Override
     public synchronized void bindTo(MeterRegistry registry) {
         if (bindings.stream().noneMatch(binding -> binding.registry.equals(registry))) {
@@ -63,7 +67,7 @@ public final class ArgosyMetrics implements MeterBinder, AutoCloseable {
         }
     }
 
-    /** Ends the reports and removes the meters. The client stays open. */
+    /** Stops reporting and removes the meters. The client stays open. */
     @Override
     public synchronized void close() {
         for (Binding binding : bindings) {
@@ -92,7 +96,7 @@ public final class ArgosyMetrics implements MeterBinder, AutoCloseable {
         return failure instanceof ArgosyException.Closed ? "closed" : "interrupted";
     }
 
-    /** @param group empty for sends */
+    /** The tags of one timer. The consumer group is empty for sends. */
     private record Key(String group, String topic, String outcome) {}
 
     /** The meters in one registry. */

@@ -5,17 +5,17 @@ import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Options within their range, and legal names. */
+/** Validates option ranges, topic names and consumer group names. */
 final class Checks {
 
     private Checks() {}
 
-    /** Refuses as each server would: what asks in the background could only log that, again and again. */
+    /** Rejects an invalid topic name early. A background task could only log the server's error on every retry. */
     static String topic(String name) {
         return legal(name, ResourceNames.topicProblem(name), Code.ILLEGAL_TOPIC);
     }
 
-    /** As {@link #topic}. */
+    /** Like {@link #topic}, for a consumer group name. */
     static String group(String name) {
         return legal(name, ResourceNames.groupProblem(name), Code.ILLEGAL_CONSUMER_GROUP);
     }

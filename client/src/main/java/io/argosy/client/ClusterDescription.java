@@ -8,7 +8,8 @@ import java.util.Optional;
 /**
  * The broker groups and replicas of a cluster.
  *
- * @param refused processes that the name server keeps out, because another one has their name
+ * @param groups the broker groups
+ * @param refused the processes whose registration the name server rejects because another process has the same name
  */
 public record ClusterDescription(List<Group> groups, List<Refused> refused) {
 
@@ -17,20 +18,25 @@ public record ClusterDescription(List<Group> groups, List<Refused> refused) {
         refused = List.copyOf(refused);
     }
 
-    /** For a cluster in which no process is kept out. */
+    /** Creates the description of a cluster without rejected processes. */
     public ClusterDescription(List<Group> groups) {
         this(groups, List.of());
     }
 
-    /** @param reason why, and what to do */
+    /**
+     * A process whose registration the name server rejects.
+     *
+     * @param reason the cause of the rejection and how to fix it
+     */
     public record Refused(String groupName, int replicaId, String clientAddress, String reason) {}
 
     /**
-     * A broker group.
+     * A broker group: a set of replicas that share one Raft log.
      *
-     * @param uuid of its birth, in hex
-     * @param leaderId empty while no leader is known
-     * @param leaving it is being drained: new messages and topics go to other groups
+     * @param uuid the unique ID assigned when the broker group was created, in hexadecimal
+     * @param term the Raft term
+     * @param leaderId the replica ID of the leader, or empty while no leader is known
+     * @param leaving whether the broker group is being drained, so that new messages and topics go to other groups
      */
     public record Group(
             String name, String uuid, long term, Optional<Integer> leaderId, List<Replica> replicas, boolean leaving) {
@@ -38,11 +44,12 @@ public record ClusterDescription(List<Group> groups, List<Refused> refused) {
             replicas = List.copyOf(replicas);
         }
 
-        /** One that stays. */
+        /** Creates the description of a broker group that is not being drained. */
         public Group(String name, String uuid, long term, Optional<Integer> leaderId, List<Replica> replicas) {
             this(name, uuid, term, leaderId, replicas, false);
         }
 
+        /** Returns the leader, or empty while no leader is known. */
         public Optional<Replica> leader() {
             return leaderId.flatMap(id ->
                     replicas.stream().filter(each -> each.replicaId() == id).findFirst());
@@ -50,11 +57,11 @@ public record ClusterDescription(List<Group> groups, List<Refused> refused) {
     }
 
     /**
-     * One replica of a group.
+     * One replica of a broker group.
      *
-     * @param clientAddress host:port for clients
-     * @param adminAddress host:port for operators, empty if not told
-     * @param connected whether the server that answered has a connection from it
+     * @param clientAddress the {@code host:port} that clients connect to
+     * @param adminAddress the {@code host:port} for operators, or empty if the replica did not report one
+     * @param connected whether the replica is connected to the server that responded
      */
     public record Replica(int replicaId, String clientAddress, String adminAddress, boolean connected) {}
 

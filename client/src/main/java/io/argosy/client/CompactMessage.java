@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A message of a compact batch: where its parts lie in memory that the whole batch shares. */
+/** A received message of a compact batch. It holds only positions in the memory that the whole batch shares. */
 final class CompactMessage extends ReceivedMessage {
 
     private final Shared shared;
@@ -27,16 +27,16 @@ final class CompactMessage extends ReceivedMessage {
     private final int systemLength;
 
     /**
-     * What all messages of a batch have in common.
+     * The data shared by all messages of a batch.
      *
-     * @param bodies read-only; positions of bodies count in it
+     * @param bodies the read-only buffer that body positions refer to
      */
     record Shared(CompactBatch batch, ByteBuffer bodies, QueueRef queue, long timestampMillis) {}
 
     /**
-     * Takes what it needs from the cursor.
+     * Copies the message's positions from the cursor.
      *
-     * @param at on the message
+     * @param at a cursor positioned on the message
      */
     CompactMessage(Shared shared, long queueOffset, CompactCursor at) {
         super(shared.queue, queueOffset);
@@ -108,7 +108,7 @@ final class CompactMessage extends ReceivedMessage {
         return new UncheckedIOException("message at " + queueOffset() + " of " + queue() + " is malformed", cause);
     }
 
-    /** Brokers hand out batches with message groups as single messages. */
+    /** Always empty, because brokers deliver batches that have message groups as individual messages. */
     @Override
     public Optional<String> messageGroup() {
         return Optional.empty();

@@ -3,15 +3,19 @@ package io.argosy.client;
 import io.argosy.wire.batch.BodyCodec;
 
 /**
- * How a producer compresses the bodies of each batch, all together. They are stored and replicated as they came;
- * consumers open them, and brokers do for consumers that know nothing of batches. A batch that gets no shorter is sent
- * as it is.
+ * The codec with which a producer compresses the message bodies of each batch as a whole. Batches are stored and
+ * replicated in compressed form. Consumers decompress them, and brokers do so for consumers that do not support
+ * batches. A batch that does not get smaller is sent uncompressed.
  */
 public enum Compression {
+    /** No compression, which is the default. */
     NONE(BodyCodec.NONE),
-    /** Little CPU. */
+    /** LZ4, which uses little CPU. */
     LZ4(BodyCodec.LZ4),
-    /** Fewer bytes: Zstandard, level 3. Producers and pull consumers need {@code com.github.luben:zstd-jni}. */
+    /**
+     * Zstandard at level 3, which compresses better. Producers and pull consumers need
+     * {@code com.github.luben:zstd-jni} on the class path.
+     */
     ZSTD(BodyCodec.ZSTD);
 
     private final BodyCodec codec;

@@ -1,9 +1,12 @@
 package io.argosy.client;
 
-/** What a listener says about a message. */
+/** The result that a {@link MessageListener} returns for a message. */
 public enum ConsumeResult {
-    /** Done: it is acknowledged. */
+    /** The message was processed, and the consumer acknowledges it. */
     SUCCESS,
-    /** Not done: it comes again after the group's retry delay, or goes to the dead letters after the last attempt. */
+    /**
+     * Processing failed. The message is redelivered after the consumer group's retry delay, or moves to the dead-letter
+     * queue after the last delivery attempt.
+     */
     FAILURE
 }

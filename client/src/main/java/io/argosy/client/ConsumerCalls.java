@@ -34,10 +34,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** The calls that consumers of a group share. Thread-safe. */
+/** The receive, acknowledge and lease RPCs that push consumers and simple consumers share. Thread-safe. */
 final class ConsumerCalls {
 
-    /** The queue id of a receive. The broker chooses the queues. */
+    /** The queue ID in a receive request, which lets the broker choose the queues. */
     private static final int ANY_QUEUE = -1;
 
     private static final MethodDescriptor<ReceiveMessageRequest, ReceiveMessageResponse> RECEIVE =
@@ -48,7 +48,11 @@ final class ConsumerCalls {
     private final String group;
     private final Duration timeout;
 
-    /** @param timeout how long acknowledgements are tried */
+    /**
+     * Creates the RPCs of one consumer.
+     *
+     * @param timeout how long acknowledgements are retried
+     */
     ConsumerCalls(ClusterLink link, ClientIdentity identity, String group, Duration timeout) {
         this.link = link;
         this.identity = identity;
@@ -57,10 +61,11 @@ final class ConsumerCalls {
     }
 
     /**
-     * What to ask for.
+     * The parameters of a receive request.
      *
-     * @param invisible how long messages stay with this consumer; empty for a push consumer, which renews its leases
-     * @param attemptId repeated when an attempt broke: the server then gives the same messages again
+     * @param invisible how long the messages are hidden from other consumers; empty for a push consumer, which renews
+     *     its leases
+     * @param attemptId an ID that is reused after a failed attempt, so that the server returns the same messages again
      */
     record Receive(
             String topic,
@@ -74,7 +79,7 @@ final class ConsumerCalls {
     /** A topic in one broker group. */
     record Place(String topic, String brokerGroup) {}
 
-    /** All that servers need of a message that was received: its body may go. */
+    /** The fields that identify a received message to the server, so that its body need not be kept in memory. */
     record Handle(Place place, String messageId, String receiptHandle) {
         static Handle of(ReceivedMessage message) {
             return new Handle(
@@ -82,7 +87,7 @@ final class ConsumerCalls {
         }
     }
 
-    /** Messages, or an empty list if there were none in time. */
+    /** Starts a receive request. The reply gets the messages, or an empty list if none arrived in time. */
     Optional<ServerStream<ReceiveMessageRequest, ReceiveMessageResponse>> receive(
             Receive receive, Reply<List<ReceivedMessage>> reply) {
         MessageQueue queue =
@@ -149,7 +154,7 @@ final class ConsumerCalls {
         }
     }
 
-    /** Acknowledges messages of one place, at least one; each entry of the answer has its own status. */
+    /** Acknowledges one or more messages of one topic in one broker group. Each response entry has its own status. */
     CompletableFuture<AckMessageResponse> ack(List<Handle> messages) {
         CompletableFuture<AckMessageResponse> result = new CompletableFuture<>();
         link.call(
@@ -192,7 +197,7 @@ final class ConsumerCalls {
         return "acknowledging " + messages.size() + " messages of topic " + messages.get(0).place.topic;
     }
 
-    /** Renews the leases of messages of one place, 1 to {@link LeaseRenewal#HANDLES_MAX}. */
+    /** Renews 1 to {@link LeaseRenewal#HANDLES_MAX} leases of one topic in one broker group. */
     CompletableFuture<RenewLeasesResponse> renew(List<Handle> messages, Duration requestTimeout) {
         Place place = messages.get(0).place;
         RenewLeasesRequest.Builder request = RenewLeasesRequest.newBuilder()
@@ -209,7 +214,7 @@ final class ConsumerCalls {
                 RenewLeasesResponse::getStatus);
     }
 
-    /** Makes the message visible to its group after the time; the message then has its new handle. */
+    /** Makes the message visible to its consumer group after the duration, and updates its receipt handle. */
     CompletableFuture<ChangeInvisibleDurationResponse> changeInvisible(ReceivedMessage message, Duration invisible) {
         return changeInvisible(Handle.of(message), invisible, "").thenApply(answer -> {
             if (!answer.getReceiptHandle().isEmpty()) {
@@ -219,7 +224,11 @@ final class ConsumerCalls {
         });
     }
 
-    /** @param failure why a push consumer refuses the message, as {@link FailureText} says it; may be empty */
+    /**
+     * Changes the invisible duration of the message with the given handle.
+     *
+     * @param failure the reason for a push consumer's nack, formatted by {@link FailureText}; may be empty
+     */
     CompletableFuture<ChangeInvisibleDurationResponse> changeInvisible(
             Handle message, Duration invisible, String failure) {
         ChangeInvisibleDurationRequest.Builder request = ChangeInvisibleDurationRequest.newBuilder()

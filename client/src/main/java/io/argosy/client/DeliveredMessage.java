@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A message as a server hands it out: it says everything itself. */
+/** A received message that is backed by a complete RocketMQ protobuf message from a server. */
 final class DeliveredMessage extends ReceivedMessage {
 
     private final Message message;
@@ -58,7 +58,7 @@ final class DeliveredMessage extends ReceivedMessage {
         return message.getUserPropertiesMap();
     }
 
-    /** The official client for C++ has a field for it. */
+    /** Prefers the trace context field, which the RocketMQ gRPC client for C++ uses instead of a property. */
     @Override
     Map<String, String> trace() {
         return system.getTraceContext().isEmpty() ? properties() : Map.of("traceparent", system.getTraceContext());

@@ -3,10 +3,10 @@ package io.argosy.client;
 import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.FilterType;
 
-/** Which messages of a topic a consumer wants. */
+/** Selects the messages of a topic that a consumer receives. The broker evaluates the filter. Immutable. */
 public final class Filter {
 
-    /** Everything. */
+    /** The filter that matches every message. */
     public static final Filter ALL = new Filter(FilterType.TAG, "*");
 
     private final FilterType type;
@@ -17,7 +17,7 @@ public final class Filter {
         this.expression = expression;
     }
 
-    /** Messages with one of these tags. */
+    /** Returns a filter that matches messages with any of the given tags. */
     public static Filter tags(String first, String... others) {
         StringBuilder text = new StringBuilder(first);
         for (String other : others) {
@@ -26,7 +26,7 @@ public final class Filter {
         return new Filter(FilterType.TAG, text.toString());
     }
 
-    /** Messages whose properties satisfy an SQL92 condition. */
+    /** Returns a filter that matches messages whose properties satisfy an SQL92 condition. */
     public static Filter sql(String condition) {
         return new Filter(FilterType.SQL, condition);
     }

@@ -11,10 +11,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A consumer group, over all broker groups that know it.
+ * The state of a consumer group, combined over all broker groups that know it.
  *
- * @param queues that it has read from
- * @param consumers the ids of those that are connected or hold messages
+ * @param queues the offsets and lag in each queue that the consumer group has read from
+ * @param consumers the client IDs of the consumers that are connected or have messages in flight
  */
 public record GroupDescription(String name, Settings settings, List<Progress> queues, List<String> consumers) {
 
@@ -24,9 +24,9 @@ public record GroupDescription(String name, Settings settings, List<Progress> qu
     }
 
     /**
-     * As in force, also where the group has none of its own; {@link GroupOptions} says what they mean.
+     * The effective settings, including defaults. {@link GroupOptions} explains each setting.
      *
-     * @param pausedUntil empty if it is not paused now
+     * @param pausedUntil the end of the current pause, or empty if the consumer group is not paused
      * @param fifoAckTimeout the acknowledgement timeout for FIFO topics; it equals {@code ackTimeout} if the consumer
      *     group has a timeout of its own
      */
@@ -66,7 +66,7 @@ public record GroupDescription(String name, Settings settings, List<Progress> qu
                     LeaseRenewal.TOTAL_MAX);
         }
 
-        /** Of a group that goes on if everything fails. */
+        /** Creates the settings of a consumer group that does not back off when all messages fail. */
         public Settings(
                 int attempts,
                 List<Duration> delays,
@@ -79,16 +79,16 @@ public record GroupDescription(String name, Settings settings, List<Progress> qu
     }
 
     /**
-     * How far the group is in one queue.
+     * The progress of the consumer group in one queue.
      *
-     * @param offset all before it is acknowledged, or was deleted
-     * @param endOffset of the next message that is stored
-     * @param lag messages that the group can still read and has not acknowledged
-     * @param inFlight those of them that consumers have now
+     * @param offset the offset before which every message is acknowledged or deleted
+     * @param endOffset the offset that the next stored message will get
+     * @param lag the number of readable messages that the consumer group has not acknowledged
+     * @param inFlight the number of unacknowledged messages that are currently delivered to consumers
      */
     public record Progress(QueueRef queue, long offset, long endOffset, long lag, long inFlight) {}
 
-    /** In all queues. */
+    /** Returns the total lag over all queues, in messages. */
     public long lag() {
         return queues.stream().mapToLong(Progress::lag).sum();
     }
@@ -122,12 +122,12 @@ public record GroupDescription(String name, Settings settings, List<Progress> qu
                 group.getClientIdsList());
     }
 
-    /** Earlier brokers report no timeout, and grant every push consumer three hours. */
+    /** Returns three hours for older brokers, which report no timeout and grant that to every push consumer. */
     private static Duration ackTimeout(long millis) {
         return millis == 0 ? LeaseRenewal.TOTAL_MAX : Duration.ofMillis(millis);
     }
 
-    /** With its part in another broker group; the settings are those of this one. */
+    /** Merges in the description from another broker group, keeping the settings of this one. */
     GroupDescription plus(GroupDescription other) {
         return new GroupDescription(
                 name,

@@ -10,12 +10,12 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * How far a consumer group is behind, over all broker groups. A topic counts once the group has read from it.
+ * The lag of a consumer group over all broker groups. A topic is included once the consumer group has read from it.
  *
- * @param lagByTopic messages that the group can still read and has not acknowledged
- * @param oldestUnread when the oldest of them was stored
- * @param inFlight those of them that consumers have now
- * @param consumers that are connected
+ * @param lagByTopic the number of readable, unacknowledged messages in each topic
+ * @param oldestUnread the time at which the oldest unacknowledged message was stored, or empty if there is none
+ * @param inFlight the number of unacknowledged messages that are currently delivered to consumers
+ * @param consumers the number of connected consumers
  */
 public record GroupLag(
         String name, Map<String, Long> lagByTopic, Optional<Instant> oldestUnread, long inFlight, int consumers) {
@@ -24,7 +24,7 @@ public record GroupLag(
         lagByTopic = Collections.unmodifiableMap(new TreeMap<>(lagByTopic));
     }
 
-    /** In all topics. */
+    /** Returns the total lag over all topics, in messages. */
     public long lag() {
         return lagByTopic.values().stream().mapToLong(Long::longValue).sum();
     }
@@ -42,7 +42,7 @@ public record GroupLag(
                 figures.getClients());
     }
 
-    /** With its part in another broker group, to which the same consumers are connected. */
+    /** Merges in the lag from another broker group, to which the same consumers are connected. */
     GroupLag plus(GroupLag other) {
         Map<String, Long> lags = new TreeMap<>(lagByTopic);
         other.lagByTopic.forEach((topic, lag) -> lags.merge(topic, lag, Long::sum));

@@ -4,24 +4,27 @@ import io.argosy.proto.v1.ConfigureGroupRequest;
 import java.time.Duration;
 
 /**
- * Settings of a consumer group: {@code new GroupOptions().attempts(5)}. What is not named is the cluster's default for
- * a new group, and stays as it is for an existing one. Immutable: each method returns a copy.
+ * The settings to apply to a consumer group, for example {@code new GroupOptions().attempts(5)}. An option that is not
+ * set takes the cluster's default in a new consumer group, and keeps its value in an existing one. Immutable: each
+ * method returns a copy.
  */
 public final class GroupOptions {
 
-    /** What a group does if everything that it gets of a topic has failed for 30 seconds. */
+    /** The behavior of a consumer group when all its deliveries from a topic have failed for 30 seconds. */
     public enum IfAllFail {
-        /** It waits, unless it has {@link GroupOptions#attempts attempts} of its own. */
+        /**
+         * Behaves like {@link #WAIT}, unless the consumer group sets its own {@link GroupOptions#attempts attempts}.
+         */
         DEFAULT,
-        /** It gets one message every 10 seconds until one succeeds, and makes no dead letters. */
+        /** Backs off: one message is delivered every 10 seconds until one succeeds, and none is dead-lettered. */
         WAIT,
-        /** Attempts count as always. */
+        /** Continues to deliver and to count delivery attempts as usual. */
         GO_ON
     }
 
     private final ConfigureGroupRequest named;
 
-    /** Names nothing. */
+    /** Creates options in which nothing is set. */
     public GroupOptions() {
         this(ConfigureGroupRequest.newBuilder());
     }
@@ -30,12 +33,19 @@ public final class GroupOptions {
         this.named = named.build();
     }
 
-    /** How often a message is handed out before it becomes a dead letter, 1000 at most; 0 for the default, 17. */
+    /**
+     * Sets the maximum number of delivery attempts before a message moves to the dead-letter queue.
+     *
+     * @param count at most 1000; 0 restores the default of 17
+     */
     public GroupOptions attempts(int count) {
         return new GroupOptions(named.toBuilder().setAttempts(Checks.within(count, 0, Integer.MAX_VALUE, "attempts")));
     }
 
-    /** How long a message waits after each failed attempt, the last one repeated; none for the default. */
+    /**
+     * Sets the retry delay after each failed delivery attempt. The last delay applies to all further attempts. An empty
+     * list restores the default.
+     */
     public GroupOptions delays(Duration... delays) {
         ConfigureGroupRequest.Delays.Builder all = ConfigureGroupRequest.Delays.newBuilder();
         for (Duration delay : delays) {
@@ -44,18 +54,24 @@ public final class GroupOptions {
         return new GroupOptions(named.toBuilder().setDelays(all));
     }
 
-    /** Whether a topic that the group never read is read from its end, and not from its beginning. */
+    /**
+     * Sets whether the consumer group starts at the end of a topic that it has never read. By default, it starts at the
+     * oldest message.
+     */
     public GroupOptions startsAtEnd(boolean atEnd) {
         return new GroupOptions(named.toBuilder().setStartsAtEnd(atEnd));
     }
 
-    /** How long messages wait for a consumer that is away while others have other filters; 0 for the default, a day. */
+    /**
+     * Sets how long messages are kept for a disconnected consumer while the other consumers of the group use different
+     * filters. Zero restores the default of one day.
+     */
     public GroupOptions keepFilters(Duration time) {
         return new GroupOptions(named.toBuilder()
                 .setKeepFiltersMillis(Checks.notNegative(time, "keepFilters").toMillis()));
     }
 
-    /** Whether the group waits while everything fails, for example because its database is away. */
+    /** Sets whether the consumer group backs off while all messages fail, for example because its database is down. */
     public GroupOptions ifAllFail(IfAllFail what) {
         String name = what == IfAllFail.DEFAULT ? "UNSPECIFIED" : what.name();
         return new GroupOptions(
@@ -73,14 +89,14 @@ public final class GroupOptions {
                 .setAckTimeoutMillis(Checks.notNegative(timeout, "ackTimeout").toMillis()));
     }
 
-    /** The group gets no messages for this time; its consumers stay connected. */
+    /** Pauses delivery to the consumer group for the given time. Its consumers stay connected. */
     public GroupOptions pause(Duration time, String reason) {
         return new GroupOptions(named.toBuilder()
                 .setPauseMillis(Checks.positive(time, "a pause").toMillis())
                 .setPauseReason(reason));
     }
 
-    /** Ends a pause. */
+    /** Resumes delivery to a paused consumer group. */
     public GroupOptions resume() {
         return new GroupOptions(named.toBuilder().setPauseMillis(0).clearPauseReason());
     }

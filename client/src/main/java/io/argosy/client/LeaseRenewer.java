@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * The messages of a lost response are never registered here, so their leases expire and the broker redelivers them.
  * Thread-safe.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete at the end of a chain takes both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
 final class LeaseRenewer implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(LeaseRenewer.class);
@@ -108,7 +108,7 @@ final class LeaseRenewer implements AutoCloseable {
                 response.getEndedList().forEach(position -> release(leases.get(position)));
                 return;
             }
-            // A broker that lacks the call rejects it. Its leases last three hours, so this is no cause for a warning.
+            // An older broker rejects this RPC. Its leases last three hours, so no warning is needed.
             log.debug("leases not renewed count={} reason={}", leases.size(), failure.getMessage());
             if (!(failure instanceof CallFailure call && call.kind() == CallFailure.Kind.REFUSED)) {
                 link.after(RETRY_MILLIS, () -> renew(leases, nextRoundNanos));

@@ -15,7 +15,12 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A message to send; immutable, and may be sent more than once. The body is not copied before it is sent. */
+/**
+ * A message to send. It is immutable and may be sent more than once.
+ *
+ * <p>The body is not copied when the message is built, so do not modify the array or buffer until the send has
+ * completed. The body must have at least one byte; the maximum size is 4 MiB.
+ */
 public final class Message {
 
     private final String topic;
@@ -42,43 +47,49 @@ public final class Message {
         this.deliverAfter = Optional.ofNullable(builder.deliverAfter);
     }
 
-    /** A message with nothing but a body. */
+    /** Returns a message that has only a topic and a body. */
     public static Message of(String topic, byte[] body) {
         return builder(topic, body).build();
     }
 
+    /** Returns a builder for a message with the given body, which is not copied. */
     public static Builder builder(String topic, byte[] body) {
         return new Builder(topic, ByteBuffer.wrap(body).asReadOnlyBuffer());
     }
 
+    /** Returns a builder for a message whose body is the buffer's remaining bytes, which are not copied. */
     public static Builder builder(String topic, ByteBuffer body) {
         return new Builder(topic, body.asReadOnlyBuffer());
     }
 
+    /** Returns the name of the destination topic. */
     public String topic() {
         return topic;
     }
 
-    /** A view of its own position. */
+    /** Returns a read-only view of the body, with its own position and limit. */
     public ByteBuffer body() {
         return body.duplicate();
     }
 
+    /** Returns the tag, if one was set. */
     public Optional<String> tag() {
         return tag;
     }
 
+    /** Returns the lookup keys, as an unmodifiable list. */
     public List<String> keys() {
         return keys;
     }
 
+    /** Returns the user properties, as an unmodifiable map. */
     public Map<String, String> properties() {
         return properties;
     }
 
     /**
-     * As it is sent: in a trace, it says in which one, unless the program has said so itself, or there is no room for
-     * it.
+     * Returns this message with the current trace context added to its properties, unless there is no active trace, the
+     * application set {@code traceparent} itself, or the property limits would be exceeded.
      */
     Message inTrace() {
         Map<String, String> trace = Traces.OF_PROGRAM.now();
@@ -89,7 +100,7 @@ public final class Message {
         long bytes = tag.map(Message::bytesOf).orElse(0L)
                 + keys.stream().mapToLong(Message::bytesOf).sum()
                 + properties.entrySet().stream().mapToLong(Message::bytesOf).sum();
-        // The one that matters comes first.
+        // Sorting puts traceparent, the essential field, before tracestate.
         for (Map.Entry<String, String> field : new TreeMap<>(trace).entrySet()) {
             bytes += bytesOf(field);
             if (AttributeRules.sizes(all.size() + 1, bytes).isPresent()) {
@@ -121,34 +132,34 @@ public final class Message {
         this.deliverAfter = other.deliverAfter;
     }
 
-    /** Place in the list of the topic's queues, if it was chosen. */
+    /** Returns the index of the chosen queue in {@link ArgosyClient#queues}, if one was set. */
     public OptionalInt queueIndex() {
         return queueId;
     }
 
-    /** Messages with equal partition keys go to the same queue, if one was set. */
+    /** Returns the partition key, if one was set. Messages with equal partition keys go to the same queue. */
     public Optional<String> partitionKey() {
         return partitionKey;
     }
 
-    /** Messages with equal message groups are delivered one after the other, if one was set. */
+    /** Returns the message group, if one was set. Messages of one message group are delivered sequentially. */
     public Optional<String> messageGroup() {
         return messageGroup;
     }
 
-    /** The message is not delivered before this time, if one was set. */
+    /** Returns the earliest delivery time, if one was set. */
     public Optional<Instant> deliverAt() {
         return deliverAt;
     }
 
-    /** The message is not delivered for this long after it was sent, if a time was set. */
+    /** Returns the delivery delay, measured from the send call, if one was set. */
     public Optional<Duration> deliverAfter() {
         return deliverAfter;
     }
 
-    /** Collects what a message is made of. */
+    /** Builds a {@link Message}. Not thread-safe. */
     public static final class Builder {
-        /** The cluster takes no longer ones; this keeps sums with them within bounds. */
+        /** The longest delay that the cluster accepts. Checking it here prevents overflow when the delay is added. */
         private static final Duration DELAY_MAX = Duration.ofDays(366);
 
         private final String topic;
@@ -167,13 +178,13 @@ public final class Message {
             this.body = body;
         }
 
-        /** A word that consumers can filter by. */
+        /** Sets the tag, by which consumers can {@link Filter#tags filter} messages. */
         public Builder tag(String value) {
             tag = value;
             return this;
         }
 
-        /** Words by which the message can be looked up. */
+        /** Adds keys by which the message can be looked up. */
         public Builder keys(String... values) {
             if (keys == null) {
                 keys = new ArrayList<>();
@@ -182,6 +193,7 @@ public final class Message {
             return this;
         }
 
+        /** Sets a user property, by which consumers can {@link Filter#sql filter} messages. */
         public Builder property(String name, String value) {
             if (properties == null) {
                 properties = new LinkedHashMap<>();
@@ -190,7 +202,7 @@ public final class Message {
             return this;
         }
 
-        /** Chooses the queue by its place in {@link ArgosyClient#queues}, from 0. */
+        /** Selects the queue by its zero-based index in {@link ArgosyClient#queues}. */
         public Builder queueIndex(int index) {
             if (index < 0) {
                 throw new IllegalArgumentException("queue index " + index + " is negative");
@@ -199,29 +211,39 @@ public final class Message {
             return this;
         }
 
-        /** Chooses the queue by a hash of this text, as long as the number of queues stays the same. */
+        /**
+         * Selects the queue by a hash of the key. Equal keys go to the same queue as long as the number of queues does
+         * not change.
+         */
         public Builder partitionKey(String key) {
             partitionKey = key;
             return this;
         }
 
         /**
-         * Messages of one group are delivered in the order in which one producer accepted them, each after the one
-         * before it was acknowledged. For topics of type FIFO, which take no others. The cluster chooses the queue.
+         * Sets the message group. Messages of one group are delivered in the order in which a producer accepted them,
+         * each after its predecessor was acknowledged. FIFO topics require a message group. The cluster chooses the
+         * queue.
          */
         public Builder messageGroup(String name) {
             messageGroup = name;
             return this;
         }
 
-        /** Delivers the message at this time, at most 366 days from now; one that has passed means now. */
+        /**
+         * Delays delivery until the given time, at most 366 days from now. A time in the past means immediate delivery.
+         * Replaces {@link #deliverAfter}.
+         */
         public Builder deliverAt(Instant time) {
             deliverAt = time;
             deliverAfter = null;
             return this;
         }
 
-        /** Delivers the message so long after it was given to the producer, at most 366 days. */
+        /**
+         * Delays delivery by the given duration, at most 366 days, measured from the send call. Replaces
+         * {@link #deliverAt}.
+         */
         public Builder deliverAfter(Duration time) {
             if (time.compareTo(DELAY_MAX) > 0) {
                 throw new IllegalArgumentException("deliverAfter must be at most 366 days, not " + time);
@@ -231,6 +253,7 @@ public final class Message {
             return this;
         }
 
+        /** Creates the message. The producer validates its size and attributes when it is sent. */
         public Message build() {
             return new Message(this);
         }

@@ -1,12 +1,15 @@
 package io.argosy.client;
 
-/** Takes messages from a push consumer, on its threads, several at a time. */
+/**
+ * Processes the messages of a {@link PushConsumer}. The consumer calls the listener concurrently on its own threads, so
+ * the listener must be thread-safe; it may block. Delivery is at least once, so processing should be idempotent.
+ */
 @FunctionalInterface
 public interface MessageListener {
 
     /**
-     * An exception or error counts as {@link ConsumeResult#FAILURE} and is logged. Its class and text go to the server
-     * with the refusal.
+     * Processes one message. A thrown exception or error is logged and counts as {@link ConsumeResult#FAILURE}. Its
+     * class and message are sent to the broker, unless {@link PushConsumer.Builder#tellFailures} disables that.
      */
     ConsumeResult consume(ReceivedMessage message) throws Exception;
 }

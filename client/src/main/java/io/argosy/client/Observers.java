@@ -5,15 +5,15 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Those that hear of each send and each call of a listener in one client. While there is none, no clock is read and
- * nothing is allocated. Thread-safe.
+ * Notifies observers of every send and every listener call in one client. Without observers, it reads no clock and
+ * allocates nothing. Thread-safe.
  */
 final class Observers {
 
-    /** Is told on the thread that has the outcome, and must not block. */
+    /** A callback that runs on the thread that completes the operation. It must not block. */
     interface Observer {
 
-        /** @param failure empty if the message is stored */
+        /** Reports a completed send. The failure is empty if the message was stored. */
         void sent(String topic, Optional<ArgosyException> failure, long nanos);
 
         void consumed(String group, String topic, boolean success, long nanos);
@@ -33,12 +33,12 @@ final class Observers {
         return all.isEmpty();
     }
 
-    /** What to tell the outcome of a send that begins now. */
+    /** Returns the listener for a send that starts now, wrapped to time the send if there are observers. */
     SendListener sending(Message message, SendListener listener) {
         return all.isEmpty() ? listener : new TimedSend(message.topic(), listener);
     }
 
-    /** The listener of a push consumer, with its calls observed. */
+    /** Wraps a push consumer's listener so that its calls are observed. */
     MessageListener consuming(String group, MessageListener listener) {
         return message -> all.isEmpty() ? listener.consume(message) : timed(group, listener, message);
     }
@@ -57,7 +57,10 @@ final class Observers {
         }
     }
 
-    /** Observers hear first, so that a send that has returned is counted. The sender hears even if they throw. */
+    /**
+     * Notifies the observers first, so that a send is counted before it returns. The sender's listener is called even
+     * if an observer throws.
+     */
     private final class TimedSend implements SendListener {
         private final String topic;
         private final SendListener sender;

@@ -17,7 +17,7 @@ import java.util.function.LongSupplier;
  */
 final class PrefetchLimiter {
 
-    /** The period over which the pace is measured, which is also the amount of work that is prefetched. */
+    /** The period over which the processing rate is measured, and also the amount of work that is prefetched. */
     private static final long WINDOW_NANOS = Duration.ofSeconds(1).toNanos();
 
     /**
@@ -79,7 +79,7 @@ final class PrefetchLimiter {
         dropped(bytes);
     }
 
-    /** Records that a message has left the cache without counting towards the pace. */
+    /** Records that a message has left the cache without counting toward the processing rate. */
     void dropped(long bytes) {
         synchronized (this) {
             held--;

@@ -39,12 +39,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends messages. Thread-safe; meant to be shared and to live long.
+ * Sends messages to the cluster. A producer is thread-safe, and is meant to be shared and long-lived. Create it with
+ * {@link ArgosyClient#producer}.
  *
- * <p>A batch of messages is repeated under the same number until it is acknowledged, refused, or its delivery timeout
- * is over; the cluster recognises repetitions. Messages of one queue are stored in the order in which this producer
- * accepted them, whatever fails in between, except that one which failed is missing. The same holds for messages of one
- * message group. Messages without a queue, partition key or message group are spread over the queues.
+ * <p>The producer buffers messages and sends them in batches. It retries a batch with the same sequence number until
+ * the batch is acknowledged or rejected, or the {@link Builder#deliveryTimeout delivery timeout} expires. The cluster
+ * deduplicates these retries. It does not deduplicate a message that the application sends again; see
+ * {@link ArgosyException} for when that is safe.
+ *
+ * <p>Messages for one queue, or of one message group, are stored in the order in which this producer accepted them,
+ * even across failures. A message whose send failed may be missing from that sequence. Messages without a queue index,
+ * partition key or message group are distributed over the topic's queues.
  */
 public final class Producer implements AutoCloseable {
 
@@ -54,7 +59,7 @@ public final class Producer implements AutoCloseable {
 
     private static final long AGAIN_MILLIS = 1_000;
 
-    /** What a field takes beside its text, at most. */
+    /** The maximum encoding overhead of one field, in addition to its text. */
     private static final int FIELD_BYTES = 6;
 
     private final ArgosyClient client;
@@ -69,7 +74,7 @@ public final class Producer implements AutoCloseable {
     private final Optional<TransactionChecks> checks;
     private final Sessions sessions;
     private final Map<String, TopicQueues> topics = new ConcurrentHashMap<>();
-    /** About whose transactions this producer can be asked. */
+    /** The topics for which this producer answers transaction status checks. */
     private final Set<String> checkedTopics = ConcurrentHashMap.newKeySet();
 
     private final Consumer<Route> routeListener = this::learned;
@@ -105,19 +110,22 @@ public final class Producer implements AutoCloseable {
     }
 
     /**
-     * Sends and waits. On return a majority of replicas stores the message, on disk unless the group flushes
-     * asynchronously.
+     * Sends a message and blocks until a majority of replicas has stored it. The message is then on disk, unless the
+     * broker group flushes asynchronously.
      *
-     * @throws ArgosyException if it does not, or is not known to
+     * @throws ArgosyException if the message was not stored, or if the outcome is unknown
+     *     ({@link ArgosyException.UnknownOutcome})
      */
     public SendReceipt send(Message message) {
         return ArgosyClient.await(sendAsync(message));
     }
 
     /**
-     * Sends without waiting for the outcome; waits for room in the buffer, and for the route of a topic that is new to
-     * this producer, for at most maxBlock. The future completes on a network thread with an {@link ArgosyException} at
-     * the worst: actions chained to it must not block.
+     * Sends a message without waiting for the outcome. This method can still block for buffer space, and for the route
+     * of a topic that this producer has not used before, up to the wait set with {@link Builder#buffer}.
+     *
+     * <p>A failed send completes the future with an {@link ArgosyException}. The future completes on a network thread,
+     * so actions chained to it must not block.
      */
     public CompletableFuture<SendReceipt> sendAsync(Message message) {
         SendFuture outcome = new SendFuture();
@@ -125,7 +133,10 @@ public final class Producer implements AutoCloseable {
         return outcome;
     }
 
-    /** As {@link #sendAsync(Message)}, telling a listener, which is cheaper for many small messages. */
+    /**
+     * Like {@link #sendAsync(Message)}, but reports the outcome to a listener, which is cheaper for many small
+     * messages.
+     */
     public void sendAsync(Message message, SendListener listener) {
         submit(message, listener, false);
     }
@@ -142,12 +153,12 @@ public final class Producer implements AutoCloseable {
     }
 
     /**
-     * Sends and forgets: repeated like other sends, but the outcome is not reported.
+     * Sends a message without reporting the outcome. The send is retried like any other.
      *
-     * @throws ArgosyException if the message was not even accepted
+     * @throws ArgosyException if the producer did not accept the message, for example because its buffer is full
      */
     public void sendOneWay(Message message) {
-        // Without a listener no receipt is made.
+        // Without a listener, no receipt is allocated.
         Observers observers = client.observers();
         SendListener told = observers.isEmpty() ? null : observers.sending(message, new SendFuture());
         try {
@@ -163,8 +174,8 @@ public final class Producer implements AutoCloseable {
     }
 
     /**
-     * Begins to collect messages for several topics and queues, and acknowledgements, which are to happen in one step.
-     * They take no room in this producer's buffer and wait for nothing that was sent before.
+     * Starts an atomic send, which stores messages in several topics and queues and acknowledges received messages in
+     * one step. An atomic send bypasses this producer's buffer and does not wait for earlier sends.
      */
     public Together together() {
         if (closed) {
@@ -174,16 +185,17 @@ public final class Producer implements AutoCloseable {
     }
 
     /**
-     * Stores a message that consumers get only once the transaction is committed. Then do the work that belongs to it,
-     * and {@link Transaction#commit commit} or {@link Transaction#rollback roll back}.
+     * Begins a transaction by storing a half message, which is invisible to consumers until the transaction commits.
+     * After this method returns, run the local transaction, and then {@link Transaction#commit commit} or
+     * {@link Transaction#rollback roll back}.
      *
-     * @throws ArgosyException if the message is not stored, or not known to be
+     * @throws ArgosyException if the message was not stored, or if the outcome is unknown
      */
     public Transaction sendInTransaction(Message message) {
         return ArgosyClient.await(sendInTransactionAsync(message));
     }
 
-    /** As {@link #sendInTransaction}, waiting no longer than {@link #sendAsync(Message)} does. */
+    /** Like {@link #sendInTransaction}, but blocks no longer than {@link #sendAsync(Message)} does. */
     public CompletableFuture<Transaction> sendInTransactionAsync(Message message) {
         SendFuture stored = new SendFuture();
         if (checks.isPresent() && checkedTopics.add(message.topic())) {
@@ -194,22 +206,25 @@ public final class Producer implements AutoCloseable {
     }
 
     /**
-     * Takes back a message that waits for its time. The answer is definite, and asking again gives the same one.
+     * Cancels a delayed message that is not yet due. The result is final, and a retry returns the same result.
      *
-     * @param recallHandle of its {@link SendReceipt}
-     * @return true if the message will never be delivered; false if it was delivered already
-     * @throws ArgosyException if neither is known, or the handle is none of this topic
+     * @param recallHandle the message's {@link SendReceipt#recallHandle}
+     * @return true if the message will never be delivered; false if it was already released to consumers
+     * @throws ArgosyException if the outcome is unknown, or if the handle does not belong to this topic
      */
     public boolean recall(String topic, String recallHandle) {
         return ArgosyClient.await(recallAsync(topic, recallHandle));
     }
 
-    /** As {@link #recall}, without waiting. */
+    /** Like {@link #recall}, but does not block. Actions chained to the future must not block either. */
     public CompletableFuture<Boolean> recallAsync(String topic, String recallHandle) {
         return calls.recall(topic, recallHandle);
     }
 
-    /** Waits until everything accepted so far was acknowledged or has failed. */
+    /**
+     * Blocks until every message accepted so far is acknowledged or has failed. Failures are reported to the individual
+     * sends, not thrown here.
+     */
     public void flush() {
         ArgosyClient.await(flushAll());
     }
@@ -218,12 +233,15 @@ public final class Producer implements AutoCloseable {
         return CompletableFuture.allOf(batches.flush(), waiting.flush(), ordered.flush());
     }
 
-    /** Bytes accepted and not yet acknowledged. */
+    /** Returns the number of bytes that this producer has accepted and the cluster has not yet acknowledged. */
     public long bufferedBytes() {
         return buffer.usedBytes();
     }
 
-    /** Waits for what was accepted, at most for the delivery timeout, then lets go of it. */
+    /**
+     * Waits for outstanding sends, at most for the delivery timeout, then fails the remaining ones and closes the
+     * producer. Does not wait when called from a send callback.
+     */
     @Override
     public void close() {
         if (closed) {
@@ -243,7 +261,10 @@ public final class Producer implements AutoCloseable {
         client.closed(this);
     }
 
-    /** False if the buffer is full and this producer does not wait: not an exception, which costs more than a send. */
+    /**
+     * Buffers the message. Returns false if the buffer is full and the producer does not wait, because throwing an
+     * exception would cost more than a send.
+     */
     private boolean accept(Message given, @Nullable SendListener listener, boolean half) {
         Message message = given.inTrace();
         if (closed) {
@@ -255,7 +276,7 @@ public final class Producer implements AutoCloseable {
         TopicQueues topic = topic(message.topic());
         boolean single = half || OrderedSender.isFor(message);
         int heldBytes = messageBytes + (single ? OrderedSender.OVERHEAD_BYTES : BatchSender.OVERHEAD_BYTES);
-        // A callback that waited for room would keep the thread from making room.
+        // A callback that waited for buffer space would block the thread that frees it.
         if (options.maxBlock().isZero() || Callbacks.inside()) {
             if (!buffer.tryAcquire(heldBytes)) {
                 return false;
@@ -268,7 +289,7 @@ public final class Producer implements AutoCloseable {
                 return true;
             }
             if (single) {
-                // Known since the topic is.
+                // The route is cached by now, so this does not block.
                 Route route =
                         client.link().route(message.topic(), options.maxBlock()).join();
                 ordered.add(route, message, half, listener, heldBytes);
@@ -282,7 +303,10 @@ public final class Producer implements AutoCloseable {
         }
     }
 
-    /** What tag, keys and properties take, about; refuses what a broker would refuse, before it spoils a batch. */
+    /**
+     * Returns the approximate encoded size of the tag, keys and properties. Rejects attributes that a broker would
+     * reject, so that they cannot fail a whole batch.
+     */
     private static int attributeBytes(Message message) {
         if (message.tag().isEmpty()
                 && message.keys().isEmpty()
@@ -354,8 +378,8 @@ public final class Producer implements AutoCloseable {
         }
     }
 
-    /** So that the cluster can ask about transactions of the topic before this producer sends anything. */
-    @SuppressWarnings("FutureReturnValueIgnored") // whenComplete at the end of a chain takes both outcomes.
+    /** Opens sessions so that the cluster can send transaction status checks before this producer sends anything. */
+    @SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
     private void openSessions(String topic) {
         client.link().route(topic, options.maxBlock()).whenComplete((route, failure) -> {
             if (failure == null) {
@@ -401,7 +425,7 @@ public final class Producer implements AutoCloseable {
         @Override
         public Settings.Builder settings() {
             Publishing.Builder publishing = Publishing.newBuilder().setValidateMessageType(true);
-            // The cluster asks the producers that name a topic about its transactions.
+            // The cluster sends a topic's transaction status checks to the producers that list the topic.
             checkedTopics.forEach(topic -> publishing.addTopics(Queue.resource(identity.namespace(), topic)));
             return Settings.newBuilder().setPublishing(publishing);
         }
@@ -420,7 +444,7 @@ public final class Producer implements AutoCloseable {
         }
     }
 
-    /** Options of a producer. */
+    /** Configures a {@link Producer}. Every option has a default. Not thread-safe. */
     public static final class Builder {
         private final ArgosyClient client;
         private Duration linger = SendOptions.DEFAULT.linger();
@@ -440,9 +464,9 @@ public final class Producer implements AutoCloseable {
         }
 
         /**
-         * A message that finds its topic quiet is sent at once; one that comes while others are under way waits for
-         * company, at most until this time after the last request left; 1 ms by default. 0 sends at once to any queue
-         * that is free. A longer time makes larger batches, and later ones.
+         * Sets how long a message may wait for others to form a batch, measured from the previous request. The default
+         * is 1 ms. A message for an idle topic is sent immediately. Zero sends immediately to any queue without a
+         * request in flight. A longer time gives larger batches and higher latency.
          */
         public Builder linger(Duration time) {
             linger = Checks.notNegative(time, "linger");
@@ -450,9 +474,12 @@ public final class Producer implements AutoCloseable {
         }
 
         /**
-         * Largest batch: bytes, 1 MiB by default, and messages, 32,768 by default. Since a queue has one request under
-         * way at a time, a batch is also what one queue gets through in the time of a request. Small batches cost
-         * requests, large ones memory on the way. A larger message travels alone.
+         * Sets the maximum batch size. A queue has one request in flight at a time, so this also limits a queue's
+         * throughput per round trip. Small batches need more requests; large batches need more memory. A message above
+         * the limit is sent alone.
+         *
+         * @param bytesMax the maximum size in bytes, up to 3 MiB; the default is 1 MiB
+         * @param countMax the maximum number of messages; the default is 32,768
          */
         public Builder batch(int bytesMax, int countMax) {
             batchBytesMax = Checks.within(bytesMax, 1, 3 << 20, "batchBytesMax");
@@ -461,8 +488,11 @@ public final class Producer implements AutoCloseable {
         }
 
         /**
-         * Bytes that may be accepted and not yet acknowledged, 64 MiB by default, and how long a send waits for room,
-         * 30 s by default; 0 fails at once.
+         * Sets the size of the send buffer, and how long a send blocks when the buffer is full.
+         *
+         * @param bytes the maximum number of accepted, unacknowledged bytes; the default is 64 MiB
+         * @param wait how long a send waits for space before it fails with {@link ArgosyException.BufferFull}; the
+         *     default is 30 s, and zero fails immediately
          */
         public Builder buffer(long bytes, Duration wait) {
             bufferBytes = Checks.within(bytes, 1, Long.MAX_VALUE, "bufferBytes");
@@ -471,8 +501,9 @@ public final class Producer implements AutoCloseable {
         }
 
         /**
-         * How long an accepted message is tried, 30 s by default; one that still waits for its turn fails a tenth
-         * earlier, since an answer would come too late. Below a few seconds, an election can fail sends.
+         * Sets how long an accepted message is retried before its send fails. The default is 30 s. A message that is
+         * still queued fails after 90% of this time, because a response would arrive too late. With less than a few
+         * seconds, a leader election can make sends fail.
          */
         public Builder deliveryTimeout(Duration timeout) {
             deliveryTimeout = Checks.positive(timeout, "deliveryTimeout");
@@ -480,11 +511,14 @@ public final class Producer implements AutoCloseable {
         }
 
         /**
-         * What may be under way over all queues: requests, 8 by default, and their bytes, 4 MiB by default, of which
-         * one request may be more. Messages with a message group, a delivery time or a transaction travel in requests
-         * of their own; each kind may always have one under way. A queue never has more than one under way. What waits
-         * meanwhile leaves in larger batches, and those of many queues together: higher bounds serve clusters that are
-         * far away, lower ones those that are busy.
+         * Limits the requests in flight over all queues. Each queue has at most one request in flight. Ordered, delayed
+         * and transactional messages use separate requests, and each kind may always have one in flight.
+         *
+         * <p>Messages that accumulate in the meantime are sent in larger batches, with many queues in one request. Use
+         * higher limits for a distant cluster, and lower limits for a busy one.
+         *
+         * @param requestsMax the maximum number of requests; the default is 8
+         * @param bytesMax the maximum total size in bytes, which one request may exceed; the default is 4 MiB
          */
         public Builder inFlight(int requestsMax, long bytesMax) {
             requestsInFlightMax = Checks.within(requestsMax, 1, 65_536, "requestsInFlightMax");
@@ -492,17 +526,20 @@ public final class Producer implements AutoCloseable {
             return this;
         }
 
-        /** How bodies are compressed, not at all by default. Those that wait for a time or a transaction are not. */
+        /**
+         * Sets the compression of message bodies. The default is {@link Compression#NONE}. Delayed and transactional
+         * messages are never compressed.
+         */
         public Builder compression(Compression how) {
             compression = how;
             return this;
         }
 
         /**
-         * Tells how a transaction ended if the cluster does not know it. The cluster asks for topics on which this
-         * producer has begun transactions.
+         * Sets the checker that resolves transactions whose outcome the cluster has not received. The cluster sends
+         * status checks for the topics on which this producer has begun transactions.
          *
-         * @param topics for which it may ask right from the start, for instance about transactions from before a
+         * @param topics the topics to accept checks for from the start, for example for transactions begun before a
          *     restart
          */
         public Builder transactionChecker(TransactionChecker answers, String... topics) {
@@ -512,6 +549,7 @@ public final class Producer implements AutoCloseable {
             return this;
         }
 
+        /** Creates the producer without waiting for a connection. */
         public Producer build() {
             return new Producer(
                     client,

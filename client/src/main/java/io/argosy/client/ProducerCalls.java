@@ -20,9 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/**
- * What a producer says of messages that wait: recalls and ends of transactions. All of it may be repeated. Thread-safe.
- */
+/** The producer's RPCs that recall delayed messages and end transactions. All are idempotent. Thread-safe. */
 final class ProducerCalls {
 
     private final ClusterLink link;
@@ -30,7 +28,11 @@ final class ProducerCalls {
     private final Duration timeout;
     private final TransactionEnder ends;
 
-    /** @param timeout how long each is tried */
+    /**
+     * Creates the RPCs of one producer.
+     *
+     * @param timeout how long each request is retried
+     */
     ProducerCalls(ClusterLink link, ClientIdentity identity, Duration timeout) {
         this.link = link;
         this.identity = identity;
@@ -38,7 +40,7 @@ final class ProducerCalls {
         this.ends = new TransactionEnder(link, identity, timeout);
     }
 
-    /** Whether the message was recalled; else it was delivered. */
+    /** Recalls a delayed message. The result is false if the message was already delivered. */
     CompletableFuture<Boolean> recall(String topic, String recallHandle) {
         return link.staleRoutes().retrying(List.of(topic), timeout, () -> recallByRoute(topic, recallHandle));
     }
@@ -57,7 +59,10 @@ final class ProducerCalls {
         });
     }
 
-    /** Only its server can read the handle: a broker group that the message does not wait in calls it a bad request. */
+    /**
+     * Tries each broker group in turn. Only servers can parse the handle, and a broker group that does not hold the
+     * message responds with BAD_REQUEST.
+     */
     private CompletableFuture<Boolean> recall(RecallMessageRequest request, List<String> brokerGroups) {
         return link.ask(
                         new Target.Group(brokerGroups.get(0)),
@@ -101,7 +106,7 @@ final class ProducerCalls {
                 decision);
     }
 
-    /** Ends any transaction, unless the decision is that it is not known how. */
+    /** Commits or rolls back a transaction by its ID. An unknown decision leaves the transaction open. */
     CompletableFuture<Void> end(
             String brokerGroup, EndTransactionRequest.Builder transaction, TransactionDecision decision) {
         TransactionResolution resolution = switch (decision) {

@@ -28,10 +28,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Reads queues in order from offsets that it chooses, for replay and stream processing: queues that the application
- * {@link #assign assigns}, or its share of a topic that a group {@link #subscribe subscribes} to. Nothing is
- * acknowledged; what was read is remembered by {@link #commit}. Reads ahead into a bounded buffer. Thread-safe, but one
- * thread polls.
+ * Reads queues in order from offsets that the application controls, for replay and stream processing. The application
+ * either {@link #assign assigns} queues itself, or {@link #subscribe subscribes} to a topic whose queues are then
+ * divided among the consumers of the group.
+ *
+ * <p>Messages are not acknowledged individually; {@link #commit} stores the offsets. The consumer prefetches into a
+ * bounded buffer. It is thread-safe, but only one thread may call {@link #poll}.
  */
 public final class PullConsumer implements AutoCloseable {
 
@@ -88,13 +90,15 @@ public final class PullConsumer implements AutoCloseable {
     }
 
     /**
-     * Reads a share of the topic's queues: the cluster divides them among the consumers of the group that subscribe to
-     * it, and does so again when one comes or goes, or when the topic gets more queues. Each queue is read from what
-     * the group committed, or from its beginning. When a queue moves to another consumer, what {@link #poll} returned
-     * of it is committed; call {@link #commit} now and then, so that little is read twice after a consumer has died.
+     * Subscribes to a topic. The cluster divides the topic's queues among the subscribed consumers of the group, and
+     * rebalances when a consumer joins or leaves or the topic gains queues. Each queue is read from its committed
+     * offset, or from the beginning if there is none.
      *
-     * @throws ArgosyException if a server refuses, for instance because it is too old to share queues
-     * @throws IllegalStateException if queues of the topic are assigned by {@link #assign}
+     * <p>When a queue moves to another consumer, the messages that {@link #poll} returned from it are committed. Call
+     * {@link #commit} periodically, so that few messages are read twice after a consumer crashes.
+     *
+     * @throws ArgosyException if a server rejects the subscription, for example because it is too old to assign queues
+     * @throws IllegalStateException if queues of the topic were assigned with {@link #assign}
      */
     public void subscribe(String topic) {
         Callbacks.refuseToBlock();
@@ -112,15 +116,15 @@ public final class PullConsumer implements AutoCloseable {
         return shared.subscribe(Checks.topic(topic));
     }
 
-    /** Leaves the queues of the topic to the others of the group; commits like {@link #close}. */
+    /** Releases the topic's queues to the other consumers of the group. Commits offsets as {@link #close} does. */
     public void unsubscribe(String topic) {
         shared.unsubscribe(topic);
     }
 
     /**
-     * Reads all queues of the topic, each from what the group committed, or from its beginning. Queues that the topic
-     * gets later are read too, within half a minute; those of a broker group that has left the cluster or is dead
-     * for minutes are unassigned, and go on at their positions if it returns.
+     * Assigns all queues of the topic. Each is read from its committed offset, or from the beginning if there is none.
+     * Queues that are added later are assigned within 30 seconds. The queues of a broker group that has left the
+     * cluster, or has been down for minutes, are unassigned; they resume at their positions if it returns.
      */
     public void assignTopic(String topic) {
         List<QueueRef> queues = client.queues(topic);
@@ -130,14 +134,16 @@ public final class PullConsumer implements AutoCloseable {
         whole.add(topic, queues);
     }
 
-    /** Reads the queue from the offset on. */
+    /** Assigns a queue to this consumer and starts reading at the given offset. */
     public void assign(QueueRef queue, long offset) {
         shared.requireOwn(queue.topic());
         requireKnown(queue);
         read(queue, offset);
     }
 
-    /** Unless the application has decided otherwise about it, or about its topic. */
+    /**
+     * Starts reading a new queue, unless the application has since assigned it, or unassigned or subscribed its topic.
+     */
     private void readNew(QueueRef queue, long offset) {
         Set<QueueRef> assigned = assigned();
         if (!shared.topics().contains(queue.topic())
@@ -152,46 +158,57 @@ public final class PullConsumer implements AutoCloseable {
         sessions.ensure(queue.group());
     }
 
-    /** Reads the queue no more. */
+    /** Stops reading an assigned queue, without committing its position. */
     public void unassign(QueueRef queue) {
         shared.requireOwn(queue.topic());
         OptionalLong unused = buffer.end(queue);
     }
 
+    /** Returns a snapshot of the queues that this consumer reads, whether assigned or from a subscription. */
     public Set<QueueRef> assigned() {
         return Set.copyOf(buffer.positions().keySet());
     }
 
-    /** Goes on from another offset. */
+    /**
+     * Moves the position of an assigned queue to the given offset, and discards its prefetched messages.
+     *
+     * @throws IllegalStateException if the queue is not assigned
+     */
     public void seek(QueueRef queue, long offset) {
         buffer.seek(queue, offset);
     }
 
+    /** Moves the position to the oldest retained message. */
     public void seekToBeginning(QueueRef queue) {
         seek(queue, beginningOffset(queue));
     }
 
-    /** Goes on with what is stored from now on. */
+    /** Moves the position to the end of the queue, so that only new messages are read. */
     public void seekToEnd(QueueRef queue) {
         seek(queue, endOffset(queue));
     }
 
-    /** Goes on with the first message stored at or after the time. */
+    /** Moves the position to the first message stored at or after the given time. */
     public void seekToTime(QueueRef queue, Instant time) {
         seek(queue, offsetAt(queue, time));
     }
 
-    /** The offset of the next message that {@link #poll} will return. */
+    /**
+     * Returns the offset of the next message that {@link #poll} will return from the queue.
+     *
+     * @throws IllegalStateException if the queue is not assigned
+     */
     public long position(QueueRef queue) {
         return buffer.position(queue);
     }
 
     /**
-     * Messages of the assigned queues, those of a queue in order; waits for the first. Queues of subscribed topics come
-     * and go inside this call: what earlier ones returned counts as read then.
+     * Returns the next messages of the assigned queues, in order within each queue. Blocks until a message is available
+     * or the timeout expires. Queues of subscribed topics are assigned and revoked inside this call; the messages that
+     * earlier calls returned then count as processed.
      *
-     * @return empty if none came in time
-     * @throws ArgosyException if a queue cannot be read; the other queues can, by polling again
+     * @return the messages, or an empty list if none arrived in time
+     * @throws ArgosyException if a queue cannot be read; polling again continues with the other queues
      */
     public List<ReceivedMessage> poll(Duration timeout) {
         Callbacks.refuseToBlock();
@@ -212,7 +229,9 @@ public final class PullConsumer implements AutoCloseable {
         }
     }
 
-    /** Remembers for the group, durably, that everything before {@link #position} was read, in all assigned queues. */
+    /**
+     * Commits the {@link #position} of every assigned queue for the consumer group, and blocks until that is durable.
+     */
     public void commit() {
         List<CompletableFuture<UpdateOffsetResponse>> answers = new ArrayList<>();
         buffer.positions().forEach((queue, offset) -> answers.add(offsets.commit(queue, offset, offsets.patience())));
@@ -221,9 +240,10 @@ public final class PullConsumer implements AutoCloseable {
     }
 
     /**
-     * Remembers for the group that everything before the offset was read.
+     * Commits an offset for the consumer group, and blocks until that is durable.
      *
-     * @throws IllegalStateException if another consumer reads the queue by now
+     * @param offset the offset of the next message to read
+     * @throws IllegalStateException if the queue has moved to another consumer
      */
     public void commit(QueueRef queue, long offset) {
         requireKnown(queue);
@@ -233,23 +253,23 @@ public final class PullConsumer implements AutoCloseable {
         ArgosyClient.await(offsets.commit(queue, offset, offsets.patience()));
     }
 
-    /** What the group committed; empty if it never did. */
+    /** Returns the consumer group's committed offset, or empty if the group has never committed one for this queue. */
     public OptionalLong committed(QueueRef queue) {
         requireKnown(queue);
         return ArgosyClient.await(offsets.committed(queue));
     }
 
-    /** The offset of the oldest message that is kept. */
+    /** Returns the offset of the oldest retained message. */
     public long beginningOffset(QueueRef queue) {
         return query(queue, QueryOffsetPolicy.BEGINNING, Instant.EPOCH);
     }
 
-    /** The offset that the next message will get. */
+    /** Returns the offset that the next stored message will get. */
     public long endOffset(QueueRef queue) {
         return query(queue, QueryOffsetPolicy.END, Instant.EPOCH);
     }
 
-    /** The offset of the first message stored at or after the time; the end if there is none. */
+    /** Returns the offset of the first message stored at or after the time, or the end offset if there is none. */
     public long offsetAt(QueueRef queue, Instant time) {
         return query(queue, QueryOffsetPolicy.TIMESTAMP, time);
     }
@@ -260,8 +280,9 @@ public final class PullConsumer implements AutoCloseable {
     }
 
     /**
-     * Others of the group go on with the queues of subscribed topics at once. What earlier polls returned is committed
-     * before; what the last one returned only by {@link #commit}: whether it was read is not known here.
+     * Closes the consumer. The other consumers of the group take over the queues of subscribed topics immediately. For
+     * those queues, the messages of all polls but the last are committed. The consumer cannot know whether the last
+     * poll's messages were processed, so call {@link #commit} first if they were.
      */
     @Override
     public void close() {
@@ -278,7 +299,7 @@ public final class PullConsumer implements AutoCloseable {
         }
     }
 
-    /** Makes sure that the group of the queue is known before it is called. */
+    /** Checks that the queue's broker group is in the topic's route before a request is sent to it. */
     private void requireKnown(QueueRef queue) {
         Collection<String> groups =
                 client.route(queue.topic(), link.settings().requestTimeout()).groups();
@@ -287,13 +308,15 @@ public final class PullConsumer implements AutoCloseable {
         }
     }
 
-    /** How the queues of a subscribed topic are divided; {@link #STICKY} while consumers of a group disagree. */
+    /**
+     * The strategy that assigns queues to consumers. {@link #STICKY} applies while the consumers of a group disagree.
+     */
     public enum Sharing {
-        /** As many for each as possible, and as few as possible move when a consumer comes or goes. */
+        /** Balances the queues, and moves as few as possible when a consumer joins or leaves. */
         STICKY(ShareStrategy.SHARE_STICKY),
-        /** In turn: the first queue to the first consumer, the second to the second. */
+        /** Assigns round-robin: the first queue to the first consumer, the second to the second, and so on. */
         EVEN(ShareStrategy.SHARE_EVEN),
-        /** Neighbouring queues to the same consumer. */
+        /** Assigns a contiguous range of queues to each consumer. */
         RANGE(ShareStrategy.SHARE_RANGE);
 
         private final ShareStrategy strategy;
@@ -303,7 +326,7 @@ public final class PullConsumer implements AutoCloseable {
         }
     }
 
-    /** Options of a pull consumer. */
+    /** Configures a {@link PullConsumer}. Every option has a default. Not thread-safe. */
     public static final class Builder {
         private final ArgosyClient client;
         private final String group;
@@ -319,41 +342,49 @@ public final class PullConsumer implements AutoCloseable {
             this.group = group;
         }
 
+        /** Sets the filter for all queues of this consumer. The default is {@link Filter#ALL}. */
         public Builder filter(Filter wanted) {
             filter = wanted;
             return this;
         }
 
-        /** Messages that one {@link PullConsumer#poll} returns at most, 256 by default; twice as many with a filter. */
+        /**
+         * Sets the maximum number of messages that one {@link PullConsumer#poll} returns. The default is 256. With a
+         * filter, a poll may return up to twice as many.
+         */
         public Builder batch(int messagesMax) {
             batchMax = Checks.within(messagesMax, 1, 1 << 16, "batch");
             return this;
         }
 
-        /** Bytes read ahead over all queues, 64 MiB by default; each queue may exceed it by one request. */
+        /**
+         * Sets the prefetch limit over all queues, in bytes. The default is 64 MiB. Each queue may exceed the limit by
+         * one response.
+         */
         public Builder bufferBytes(long bytesMax) {
             bufferBytesMax = Checks.within(bytesMax, 1, Long.MAX_VALUE, "bufferBytes");
             return this;
         }
 
-        /** How long the server waits for new messages before it answers that there are none, 20 s by default. */
+        /** Sets how long the server waits for new messages before it sends an empty response. The default is 20 s. */
         public Builder longPolling(Duration time) {
             longPolling = Checks.positive(time, "longPolling");
             return this;
         }
 
-        /** How the group divides the queues of topics that it subscribes to, {@link Sharing#STICKY} by default. */
+        /** Sets the assignment strategy for subscribed topics. The default is {@link Sharing#STICKY}. */
         public Builder sharing(Sharing how) {
             sharing = how;
             return this;
         }
 
-        /** Hears which queues of subscribed topics the consumer gets and gives up. */
+        /** Sets the rebalance listener, which is called when queues of subscribed topics are assigned or revoked. */
         public Builder queuesChanged(QueuesChanged listener) {
             queuesChanged = listener;
             return this;
         }
 
+        /** Creates the consumer, which reads nothing until a queue is assigned or a topic is subscribed to. */
         public PullConsumer build() {
             return new PullConsumer(this);
         }

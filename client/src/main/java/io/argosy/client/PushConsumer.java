@@ -41,33 +41,33 @@ import org.slf4j.LoggerFactory;
 /**
  * Calls a listener for each message of its consumer group, on several threads, and acknowledges the messages that
  * succeeded. The consumer prefetches about one second of work (see {@link Builder#cache}), and leaves the rest of a
- * backlog to other consumers.
+ * backlog to other consumers. Thread-safe.
  *
  * <p>Each message has a 30-second lease, which the consumer renews for up to three hours while it holds the message.
  * The broker redelivers the message if the lease expires, for example because the response that carried it was lost.
  *
- * <p>From topics of type FIFO, the server gives one message of a message group at a time, and the next one once that is
- * acknowledged, or has failed for the last time. So the listener works on many groups side by side, and on each in
- * order.
+ * <p>For FIFO topics, the broker delivers one message of a message group at a time. The next follows when that message
+ * is acknowledged or has failed its last attempt. The listener therefore processes different message groups
+ * concurrently, and each message group in order.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete at the end of a chain takes both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
 public final class PushConsumer implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(PushConsumer.class);
 
     /**
-     * The most messages to ask for at once. Servers have limits of their own, and Argosy's is higher for this client.
+     * The maximum number of messages per request. Servers have their own limits; Argosy's is higher for this client.
      */
     private static final int BATCH_MAX = 128;
 
-    /** How long a receive waits for messages while others wait for its room. */
+    /** The long-polling timeout while other receives are waiting for cache space. */
     private static final Duration TURN = Duration.ofSeconds(1);
 
     private static final long SOON_MILLIS = 20;
     private static final long LATER_MILLIS = 1_000;
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
 
-    /** From one stack trace of the listener in the log to the next. */
+    /** The minimum interval between two logged stack traces of listener failures. */
     private static final long TRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final ArgosyClient client;
@@ -85,7 +85,7 @@ public final class PushConsumer implements AutoCloseable {
     private final PrefetchLimiter prefetch;
     private final AtomicLong nextTraceNanos;
 
-    /** The newest one of each topic. */
+    /** The latest route of each topic. */
     private final Map<String, Route> routes = new ConcurrentHashMap<>();
 
     private final Map<Place, Loop> loops = new ConcurrentHashMap<>();
@@ -132,7 +132,7 @@ public final class PushConsumer implements AutoCloseable {
         return threads;
     }
 
-    /** Messages received whose listener has not returned. */
+    /** Returns the number of received messages that are waiting for the listener or being processed by it. */
     public int cachedMessages() {
         return prefetch.held();
     }
@@ -164,22 +164,22 @@ public final class PushConsumer implements AutoCloseable {
         }
     }
 
-    /** @param number of the receive there */
+    /** Identifies a receive loop. The number distinguishes the parallel loops of one topic and broker group. */
     private record Place(String topic, String brokerGroup, int number) {}
 
-    /** One receive after the other. */
+    /** Sends receive requests for one topic to one broker group, one at a time. */
     private final class Loop implements Reply<List<ReceivedMessage>> {
         private final String topic;
         private final String brokerGroup;
         private final int number;
 
-        /** Repeated until messages arrive, so that the broker can replay a response that was lost. */
+        /** The ID that is reused until messages arrive, so that the broker can replay a lost response. */
         private String attemptId = UUID.randomUUID().toString();
 
         private int reserved;
         private long askedNanos;
 
-        /** The last receive did not find the topic here. */
+        /** Whether the last receive failed because this broker group does not have the topic. */
         private boolean missing;
 
         private volatile @Nullable ServerStream<ReceiveMessageRequest, ReceiveMessageResponse> stream;
@@ -234,7 +234,7 @@ public final class PushConsumer implements AutoCloseable {
                     messages.size(),
                     messages.stream().mapToLong(ReceivedMessage::bodySizeBytes).sum());
             messages.forEach(message -> submit(message, leases.hold(message, nowNanos)));
-            // An empty answer long before the polling time is over must not make this a busy loop.
+            // An immediate empty response must not turn this into a busy loop.
             boolean early = messages.isEmpty() && nowNanos - askedNanos < TimeUnit.MILLISECONDS.toNanos(SOON_MILLIS);
             if (early) {
                 link.after(SOON_MILLIS, this::ask);
@@ -249,7 +249,8 @@ public final class PushConsumer implements AutoCloseable {
             if (closed || link.isClosed()) {
                 return;
             }
-            // Only after a failure: a name server that has just started may leave out a group that works.
+            // Check the route only after a failure: a name server that has just started may omit a healthy broker
+            // group.
             Route route = routes.get(topic);
             if (route != null && !route.groups().contains(brokerGroup)) {
                 loops.remove(new Place(topic, brokerGroup, number));
@@ -270,9 +271,9 @@ public final class PushConsumer implements AutoCloseable {
     }
 
     /**
-     * A receive holds room in the cache for as long as it waits: with many loops, large batches would leave some of
-     * them without any, so together they take no more than half of the cache beyond the usual batch, and never all of
-     * it.
+     * Returns the batch size to request. An open receive reserves cache space, so large batches could starve some
+     * loops. The batch therefore exceeds the usual size only while all loops together need at most half of the cache,
+     * and it never exceeds one loop's share of the cache.
      */
     private int batch() {
         int loopsNow = Math.max(1, loops.size());
@@ -284,10 +285,10 @@ public final class PushConsumer implements AutoCloseable {
         try {
             threads.execute(() -> consume(message, lease));
         } catch (RejectedExecutionException e) {
-            // Closing: the message becomes visible to others when the server learns of it.
+            // The consumer is closing. The broker redelivers the message once it notices that.
             drop(message, lease);
         } catch (OutOfMemoryError e) {
-            // The system starts no more threads for now.
+            // The operating system cannot start another thread right now.
             log.warn("no thread for a listener, trying again message={}", message, e);
             link.after(LATER_MILLIS, () -> submit(message, lease));
         }
@@ -314,7 +315,7 @@ public final class PushConsumer implements AutoCloseable {
         }
     }
 
-    /** @return empty if the listener succeeded; else what the server is told of its failure, which may be nothing */
+    /** Calls the listener. Returns empty on success, or otherwise the failure text for the broker, which may be "". */
     private Optional<String> call(ReceivedMessage message) {
         try {
             ConsumeResult result = Traces.OF_PROGRAM.in(message::trace, () -> listener.consume(message));
@@ -328,7 +329,7 @@ public final class PushConsumer implements AutoCloseable {
         }
     }
 
-    /** While a database is away all messages fail alike: stack traces for each would fill the disk. */
+    /** Rate-limits stack traces, which would fill the disk when all messages fail, as during a database outage. */
     private void logFailure(ReceivedMessage message, Throwable thrown) {
         long nowNanos = link.nanoTime();
         long dueNanos = nextTraceNanos.get();
@@ -354,8 +355,8 @@ public final class PushConsumer implements AutoCloseable {
     }
 
     /**
-     * Stops asking, waits for listeners that run, acknowledges what they did. Messages that wait in the cache are left
-     * to other consumers.
+     * Stops receiving, waits up to 30 s for running listener calls before it interrupts them, and sends their
+     * acknowledgements. Prefetched messages that the listener has not seen are redelivered to other consumers.
      */
     @Override
     public void close() {
@@ -420,7 +421,7 @@ public final class PushConsumer implements AutoCloseable {
         }
     }
 
-    /** Options of a push consumer. */
+    /** Configures a {@link PushConsumer}. A listener and at least one topic are required. Not thread-safe. */
     public static final class Builder {
         private final ArgosyClient client;
         private final String group;
@@ -438,22 +439,28 @@ public final class PushConsumer implements AutoCloseable {
             this.group = Checks.group(group);
         }
 
+        /** Subscribes to all messages of a topic. Call this method once per topic. */
         public Builder subscribe(String topic) {
             return subscribe(topic, Filter.ALL);
         }
 
-        /** @throws ArgosyException.Refused if no topic can have that name */
+        /**
+         * Subscribes to the messages of a topic that match the filter.
+         *
+         * @throws ArgosyException.Refused if the topic name is invalid
+         */
         public Builder subscribe(String topic, Filter filter) {
             topics.put(Checks.topic(topic), filter);
             return this;
         }
 
+        /** Sets the listener that processes the messages of all subscribed topics. */
         public Builder listener(MessageListener receiver) {
             listener = receiver;
             return this;
         }
 
-        /** Threads that call the listener, 16 by default. */
+        /** Sets the number of threads that call the listener, from 1 to 4096. The default is 16. */
         public Builder concurrency(int threads) {
             concurrency = Checks.within(threads, 1, 4096, "concurrency");
             return this;
@@ -472,31 +479,34 @@ public final class PushConsumer implements AutoCloseable {
             return this;
         }
 
-        /** Receive requests open at a time per topic and broker group, 2 by default. */
+        /**
+         * Sets the number of concurrent receive requests per topic and broker group, from 1 to 64. The default is 2.
+         */
         public Builder receivesPerGroup(int count) {
             receivesPerGroup = Checks.within(count, 1, 64, "receivesPerGroup");
             return this;
         }
 
         /**
-         * Whether class and text of the listener's exception go to the server, where operators see them and the dead
-         * letter keeps them. They do by default; switch it off if they may hold what must not leave the process.
+         * Sets whether the class and message of a listener's exception are sent to the broker, where operators see them
+         * and the dead-letter message keeps them. The default is true. Disable this if exceptions may contain sensitive
+         * data.
          */
         public Builder tellFailures(boolean tell) {
             tellsFailures = tell;
             return this;
         }
 
-        /** Calls the listener there, whatever the concurrency. */
+        /** Runs the listener on the given executor, regardless of the concurrency option. */
         Builder threads(ExecutorService others) {
             threads = Optional.of(others);
             return this;
         }
 
         /**
-         * Starts consuming.
+         * Creates the consumer and starts consuming in the background.
          *
-         * @throws IllegalStateException if there is no listener or no topic
+         * @throws IllegalStateException if no listener or no topic was set
          */
         public PushConsumer build() {
             if (listener == null || topics.isEmpty()) {

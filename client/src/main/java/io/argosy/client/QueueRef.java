@@ -1,10 +1,11 @@
 package io.argosy.client;
 
 /**
- * One queue of a topic.
+ * Identifies one queue of a topic, the equivalent of a Kafka partition.
  *
- * @param group name of the broker group that holds it
- * @param queueId dense from 0 within topic and group
+ * @param topic the name of the topic
+ * @param group the name of the broker group that hosts the queue
+ * @param queueId the queue's number, counted from 0 without gaps within the topic and broker group
  */
 public record QueueRef(String topic, String group, int queueId) {
 

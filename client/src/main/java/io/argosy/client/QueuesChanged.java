@@ -3,21 +3,26 @@ package io.argosy.client;
 import java.util.Set;
 
 /**
- * Hears which queues a {@link PullConsumer} gets and gives up of the topics that it shares with others of its group.
- * Called on the thread that polls, inside {@link PullConsumer#poll}, or that closes the consumer; may call the
- * consumer, to seek for instance. What it throws comes out of that call.
+ * The rebalance listener of a {@link PullConsumer}, which is notified when queues of subscribed topics are assigned or
+ * revoked.
+ *
+ * <p>The listener runs inside {@link PullConsumer#poll} or {@link PullConsumer#close}, on the calling thread, and its
+ * exceptions propagate from that call. It may call the consumer, for example to seek.
  */
 public interface QueuesChanged {
 
-    /** The consumer reads these from now on, each from what the group committed, or from its beginning. */
+    /**
+     * Called when queues are assigned. Each is read from its committed offset, or from the beginning if it has none.
+     */
     default void assigned(Set<QueueRef> queues) {}
 
     /**
-     * Others will read these. All that was polled of them counts as read once this returns, and is committed then:
-     * finish it here. If it throws, nothing is committed, and the next reader begins at what was committed before.
+     * Called when queues move to other consumers. Finish processing their polled messages here, because those are
+     * committed when this method returns. If it throws, nothing is committed, and the next consumer starts at the
+     * previously committed offset.
      *
-     * <p>A consumer that had no contact with the leader for 8 s, or did not poll for 5 minutes, has lost its queues
-     * already: they are no longer among {@link PullConsumer#assigned}, and can be committed no more.
+     * <p>A consumer that had no contact with the leader for 8 s, or did not poll for 5 minutes, has already lost its
+     * queues. They are then no longer in {@link PullConsumer#assigned} and cannot be committed.
      */
     default void revoked(Set<QueueRef> queues) {}
 }

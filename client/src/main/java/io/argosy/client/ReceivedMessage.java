@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A message as delivered. Thread-safe. It may share its memory with messages that came with it. */
+/**
+ * A message that a consumer has received. Thread-safe. It may share memory with the other messages of its response, so
+ * keeping one message can keep all of them in memory.
+ */
 public abstract sealed class ReceivedMessage permits DeliveredMessage, StoredMessage, CompactMessage {
 
     private final QueueRef queue;
@@ -17,21 +20,25 @@ public abstract sealed class ReceivedMessage permits DeliveredMessage, StoredMes
         this.queueOffset = queueOffset;
     }
 
+    /** Returns the message ID, which is the same on every delivery. */
     public abstract String messageId();
 
+    /** Returns the name of the topic. */
     public final String topic() {
         return queue.topic();
     }
 
+    /** Returns the queue that holds the message. */
     public final QueueRef queue() {
         return queue;
     }
 
+    /** Returns the message's offset in its queue. */
     public final long queueOffset() {
         return queueOffset;
     }
 
-    /** A copy. */
+    /** Returns a copy of the body. */
     public final byte[] body() {
         ByteBuffer view = bodyBuffer();
         byte[] body = new byte[view.remaining()];
@@ -39,40 +46,44 @@ public abstract sealed class ReceivedMessage permits DeliveredMessage, StoredMes
         return body;
     }
 
-    /** A read-only view, without a copy. */
+    /** Returns a read-only view of the body, without copying it. */
     public abstract ByteBuffer bodyBuffer();
 
+    /** Returns the size of the body in bytes. */
     public abstract int bodySizeBytes();
 
+    /** Returns the tag, if the producer set one. */
     public abstract Optional<String> tag();
 
+    /** Returns the lookup keys that the producer set. */
     public abstract List<String> keys();
 
+    /** Returns the user properties. */
     public abstract Map<String, String> properties();
 
-    /** Among others, the property {@code traceparent} if it was sent in a trace. */
+    /** Returns a map that contains {@code traceparent} if the message was sent within a trace. */
     Map<String, String> trace() {
         return properties();
     }
 
-    /** Its messages come one after the other. */
+    /** Returns the message group, if there is one. Messages of one message group are delivered sequentially. */
     public abstract Optional<String> messageGroup();
 
-    /** When the producer made it, by the producer's clock. */
+    /** Returns the time at which the producer created the message, by the producer's clock. */
     public abstract Instant bornAt();
 
-    /** When the cluster stored it. */
+    /** Returns the time at which the cluster stored the message. */
     public abstract Instant storedAt();
 
-    /** Host name of the producer. */
+    /** Returns the host name of the producer. */
     public abstract String bornHost();
 
-    /** 1 for the first delivery; 0 when pulled. */
+    /** Returns the delivery attempt: 1 for the first delivery, or 0 if a {@link PullConsumer} read the message. */
     public int deliveryAttempt() {
         return 0;
     }
 
-    /** Empty if it was not handed out, but pulled. */
+    /** Returns the receipt handle, which is empty for a pulled message. */
     String receiptHandle() {
         return "";
     }

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * The lease is renewed until then. Acknowledgements that arrive while a request is in flight share the next request.
  * Guarded by its monitor, because listener threads add and network threads take.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete at the end of a chain takes both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
 final class Results {
 
     private static final Logger log = LoggerFactory.getLogger(Results.class);
@@ -48,7 +48,11 @@ final class Results {
     private int open;
     private CompletableFuture<Void> idle = CompletableFuture.completedFuture(null);
 
-    /** @param closed whether the consumer is: then the server gives its messages to others */
+    /**
+     * Creates the sender for one push consumer.
+     *
+     * @param closed whether the consumer is closed, after which the broker redelivers its messages to other consumers
+     */
     Results(ClusterLink link, ConsumerCalls calls, LeaseRenewer leases, BooleanSupplier closed) {
         this.link = link;
         this.calls = calls;
@@ -70,12 +74,16 @@ final class Results {
         send(lane, batch);
     }
 
-    /** @param why as {@link ConsumerCalls#changeInvisible(Handle, Duration, String)} takes it */
+    /**
+     * Negatively acknowledges a message, so that it is redelivered after the delay.
+     *
+     * @param why the failure text for {@link ConsumerCalls#changeInvisible(Handle, Duration, String)}
+     */
     void refuse(Lease lease, Duration delay, String why) {
         insist(() -> calls.changeInvisible(lease.handle, delay, why), () -> leases.release(lease));
     }
 
-    /** Completes when all that succeeded so far was acknowledged or given up. */
+    /** Returns a future that completes when every pending acknowledgement is confirmed or abandoned. */
     synchronized CompletableFuture<Void> idle() {
         return idle;
     }
@@ -137,7 +145,7 @@ final class Results {
         });
     }
 
-    /** The server keeps the message for this consumer no longer. */
+    /** Returns whether the failure means that the lease has ended, so that a retry is pointless. */
     private static boolean isOver(Throwable failure) {
         return failure instanceof CallFailure known
                 && (known.code() == Code.INVALID_RECEIPT_HANDLE_VALUE || known.code() == Code.TOPIC_NOT_FOUND_VALUE);

@@ -5,11 +5,11 @@ import io.argosy.proto.v2.RetryPolicy;
 import java.time.Duration;
 import java.util.List;
 
-/** How long a message that failed stays away, by the number of the attempt that failed. */
+/** Computes the delay before a failed message is redelivered, from the number of the failed delivery attempt. */
 @FunctionalInterface
 interface RetryDelays {
 
-    /** Until the server says otherwise: the protocol's usual steps. */
+    /** The protocol's usual delays, which apply until the server sends its retry policy. */
     RetryDelays DEFAULT = steps(List.of(
             Duration.ofSeconds(1),
             Duration.ofSeconds(5),
@@ -18,7 +18,7 @@ interface RetryDelays {
             Duration.ofMinutes(1),
             Duration.ofMinutes(2)));
 
-    /** @param attempt 1 for the first delivery */
+    /** Returns the delay after the given attempt, where 1 is the first delivery. */
     Duration after(int attempt);
 
     static RetryDelays of(RetryPolicy policy) {

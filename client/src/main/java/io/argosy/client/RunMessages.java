@@ -7,19 +7,22 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The messages of one fetched run, made as they are wanted; one thread at a time. */
+/** Lazily decodes the messages of a fetched run, which is a range of one stored batch. Not thread-safe. */
 abstract class RunMessages {
 
     private static final byte PUBLISH = 1;
     private static final byte PUBLISH_VERSION = 1;
 
-    /** Position of a PUBLISH command's count (2 bytes), and of its table: length (4) and tag hash (4) per message. */
+    /**
+     * The positions in a PUBLISH command of the message count (2 bytes) and of the table that holds the length (4) and
+     * tag hash (4) of each message.
+     */
     private static final int PUBLISH_COUNT_AT = 34;
 
     private static final int PUBLISH_TABLE_AT = 36;
     private static final int PUBLISH_ROW_BYTES = 8;
 
-    /** The bytes are not those that were stored, or in a form that this client does not know. */
+    /** Signals that the fetched bytes are corrupt, or in a format that this client does not know. */
     static final class BrokenRunException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -28,7 +31,7 @@ abstract class RunMessages {
         }
     }
 
-    /** Checks the bytes. */
+    /** Validates the run's bytes and returns a decoder for them. */
     static RunMessages of(FetchedRun run, QueueRef queue) throws BrokenRunException {
         ByteBuffer payload = run.payload();
         byte kind = payload.remaining() > 1 ? payload.get(payload.position()) : 0;
@@ -39,7 +42,7 @@ abstract class RunMessages {
         };
     }
 
-    /** The next ones, as many as there are. */
+    /** Returns the next {@code count} messages, or fewer if the run ends. */
     abstract List<ReceivedMessage> next(int count);
 
     private static RunMessages compact(FetchedRun run, QueueRef queue) throws BrokenRunException {

@@ -7,8 +7,8 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * The bytes that a producer has accepted and that are not stored yet, bounded. While there is room, taking it is one
- * atomic step. A sender that finds none waits under the lock. Only {@link #tryAcquire} may take room while others wait.
+ * Limits the bytes that a producer has accepted and that are not yet stored. While there is space, acquiring it is one
+ * atomic operation; otherwise the sender waits under the lock. Only {@link #tryAcquire} may overtake waiting senders.
  */
 final class SendBuffer {
 
@@ -16,7 +16,10 @@ final class SendBuffer {
     private final AtomicLong usedBytes = new AtomicLong();
     private final ReentrantLock lock = new ReentrantLock(true);
     private final Condition room = lock.newCondition();
-    /** Changed under the lock. Raised before a waiter looks for room a last time, read after room was given back. */
+    /**
+     * The number of waiting senders, changed under the lock. It is incremented before a waiter's last check for space,
+     * and read after space is released, so no wake-up is lost.
+     */
     private volatile int waiters;
 
     private volatile boolean closed;
@@ -28,21 +31,24 @@ final class SendBuffer {
         this.full = new ArgosyException.BufferFull(text("is full"), false);
     }
 
-    /** For senders that do not wait: one exception for all, because under overload very many sends end with it. */
+    /**
+     * Returns the exception for senders that do not wait. It is shared, because very many sends fail under overload.
+     */
     ArgosyException.BufferFull full() {
         return full;
     }
 
-    /** Takes room if there is some at once; may overtake senders that wait for it. */
+    /** Acquires space if it is available immediately. May overtake waiting senders. */
     boolean tryAcquire(int sizeBytes) {
         requireOpen();
         return take(sizeBytes);
     }
 
     /**
-     * Takes room, waiting for it if there is none. A message larger than the whole buffer gets in when it is empty.
+     * Acquires space, waiting if necessary. A message larger than the whole buffer is admitted when the buffer is
+     * empty.
      *
-     * @throws ArgosyException.BufferFull if there was none in time
+     * @throws ArgosyException.BufferFull if no space became available in time
      */
     void acquire(int sizeBytes, Duration maxBlock) {
         if (waiters == 0 && !closed && take(sizeBytes)) {
@@ -68,7 +74,7 @@ final class SendBuffer {
         return false;
     }
 
-    @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
+    @SuppressWarnings("NonAtomicVolatileUpdate") // The lock is held.
     private void await(int sizeBytes, Duration maxBlock) throws InterruptedException {
         long leftNanos = maxBlock.toNanos();
         lock.lockInterruptibly();

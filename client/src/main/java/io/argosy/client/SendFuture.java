@@ -2,7 +2,7 @@ package io.argosy.client;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Listens for the outcome of one send; callers can wait for it. */
+/** A future that serves as the listener of one send, so that callers can wait for the outcome. */
 final class SendFuture extends CompletableFuture<SendReceipt> implements SendListener {
 
     @Override
@@ -15,7 +15,7 @@ final class SendFuture extends CompletableFuture<SendReceipt> implements SendLis
         completeExceptionally(failure);
     }
 
-    /** What is chained to it needs nothing of a listener. */
+    /** Returns a plain future, because dependent stages need not be listeners. */
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
         return new CompletableFuture<>();

@@ -1,14 +1,21 @@
 package io.argosy.client;
 
 /**
- * Hears how sends end, on a network thread, or on the sender's own if the message was not even accepted. It must not
- * block. One listener may serve many messages; a send with a listener costs less than one with a future.
+ * Receives the outcome of asynchronous sends. It is called on a network thread, or on the sending thread if the
+ * producer did not accept the message, and must not block. One listener may serve many messages, which is cheaper than
+ * one future per message.
  */
 public interface SendListener {
 
-    /** The message is stored by a majority of replicas: on their disks, unless the group flushes asynchronously. */
+    /**
+     * Called when a majority of replicas has stored the message. The message is on disk, unless the broker group
+     * flushes asynchronously.
+     */
     void stored(SendReceipt receipt);
 
-    /** It is not, or not known to be; {@link ArgosyException#retryable()} tells whether sending again makes sense. */
+    /**
+     * Called when the message was not stored or the outcome is unknown. {@link ArgosyException#retryable()} tells
+     * whether sending it again may succeed.
+     */
     void failed(ArgosyException failure);
 }

@@ -8,18 +8,21 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** A message is stored: on disk, on a majority of replicas. Immutable. */
+/**
+ * The confirmation that a majority of replicas has stored a message: on disk, unless the broker group flushes
+ * asynchronously. Immutable.
+ */
 public final class SendReceipt {
 
     private final MessageId id;
     private final QueueRef queue;
     private final long queueOffset;
-    /** Empty if there is none; so is the next. */
+    /** The recall handle. This field and {@code transactionId} are empty if they do not apply. */
     private final String recallHandle;
 
     private final String transactionId;
 
-    /** In place of these two, if the message came in a compact batch. */
+    /** Replaces the recall handle and the transaction ID if the message was sent in a compact batch. */
     private final @Nullable Ticket ticket;
 
     SendReceipt(MessageId id, QueueRef queue, long queueOffset, String recallHandle, String transactionId) {
@@ -45,28 +48,28 @@ public final class SendReceipt {
         this.transactionId = transactionId;
     }
 
-    /** Unique; assigned by the producer, the same in deliveries. Made when it is asked for. */
+    /** Returns the unique message ID that the producer assigned, which consumers see too. It is formatted on demand. */
     public String messageId() {
         return id.toString();
     }
 
     /**
-     * Of a message with a message group the cluster chooses the queue: then only topic and broker group are known, and
-     * its id is -1.
+     * Returns the queue of the message. For a message with a message group, the cluster chooses the queue, so only the
+     * topic and broker group are known and the queue ID is -1.
      */
     public QueueRef queue() {
         return queue;
     }
 
     /**
-     * The message's place in the queue; -1 if it has none yet, because it waits for its time or for the end of its
-     * transaction, and in the rare case that a repetition was recognised too late to know.
+     * Returns the message's offset in its queue. The offset is -1 for a delayed or transactional message, which has
+     * none yet, and in the rare case that a retry was deduplicated after the original offset was forgotten.
      */
     public long queueOffset() {
         return queueOffset;
     }
 
-    /** By which {@link Producer#recall} finds the message while it waits for its time; empty if it does not wait. */
+    /** Returns the handle for {@link Producer#recall}, or empty if the message is not delayed. */
     public Optional<String> recallHandle() {
         if (ticket != null && ticket.dueMillis() != CompactBatch.HALF) {
             return Optional.of(RecallHandles.text(
@@ -79,7 +82,7 @@ public final class SendReceipt {
         return Optional.ofNullable(ticket);
     }
 
-    /** Of a message within a transaction that has no {@link #ticket}; else empty. */
+    /** Returns the transaction ID of a half message that has no {@link #ticket}, or otherwise an empty string. */
     String transactionId() {
         return transactionId;
     }

@@ -39,10 +39,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Reads the queues of a consumer ahead, into a buffer of bounded size that they share. Thread-safe, but one thread
- * polls.
- */
+/** Prefetches the queues of a pull consumer into one bounded buffer. Thread-safe, but only one thread may poll. */
 final class SharedBuffer implements QueueReader, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(SharedBuffer.class);
@@ -52,22 +49,24 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
 
     private static final long SOON_MILLIS = 20;
 
-    /** What one answer on the Fetch stream holds at most, unless the buffer is small or there are very many queues. */
+    /** The size limit of one Fetch response. A small buffer or a large number of queues lowers it. */
     private static final int FETCH_BYTES_MAX = 1 << 20;
 
     private static final int RUN_BYTES_MIN = 64;
 
     private static final int FETCH_BYTES_MIN = 64 << 10;
 
-    /** Answers of a queue that wait to be polled while the next one is asked for. */
+    /** The number of responses to prefetch per queue, including the one being requested. */
     private static final int ANSWERS_AHEAD = 2;
 
-    /** Answers in a row that are not what was stored, before that is reported. */
+    /** The number of consecutive corrupt responses after which the failure is reported. */
     private static final int BROKEN_MAX = 5;
 
     /**
-     * @param batchMax messages that one poll takes
-     * @param bytesMax of all queues together; each may exceed it by one request
+     * The prefetch options.
+     *
+     * @param batchMax the maximum number of messages per poll
+     * @param bytesMax the buffer limit over all queues; each queue may exceed it by one response
      * @param longPolling how long a server waits for new messages
      */
     record Limits(int batchMax, long bytesMax, Duration longPolling) {}
@@ -80,20 +79,21 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
     private final int bufferMessagesMax;
     private final long bufferBytesMax;
     private final Duration longPolling;
-    /** Guards what follows; a lock because {@link #poll} waits for network threads to fill the buffers. */
+    /**
+     * Guards the fields below. A lock is needed because {@link #poll} waits for network threads to fill the buffers.
+     */
     private final ReentrantLock lock = new ReentrantLock();
 
     private final Condition filled = lock.newCondition();
     private final Map<QueueRef, Reader> readers = new LinkedHashMap<>();
     private final Map<String, FetchLink> fetchLinks = new HashMap<>();
     private final Deque<Reader> withMessages = new ArrayDeque<>();
-    /** Wait for others to be polled: the bound on bytes is shared. */
+    /** The readers that are paused until a poll frees space in the shared buffer. */
     private final Deque<Reader> withoutRoom = new ArrayDeque<>();
 
     private long bufferedBytes;
     private boolean closed;
 
-    /** @param group of consumers */
     SharedBuffer(ClusterLink link, ClientIdentity identity, String group, Filter filter, Limits limits) {
         this.link = link;
         this.identity = identity;
@@ -131,7 +131,7 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
         }
     }
 
-    /** Goes on from another offset. */
+    /** Restarts reading the queue at the given offset. */
     void seek(QueueRef queue, long offset) {
         lock.lock();
         try {
@@ -141,7 +141,7 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
         }
     }
 
-    /** The offset of the next message that {@link #poll} will return. */
+    /** Returns the offset of the next message that {@link #poll} will return. */
     long position(QueueRef queue) {
         lock.lock();
         try {
@@ -151,7 +151,7 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
         }
     }
 
-    /** Of all queues that are read. */
+    /** Returns the position of every queue that is being read. */
     Map<QueueRef, Long> positions() {
         Map<QueueRef, Long> positions = new LinkedHashMap<>();
         lock.lock();
@@ -164,9 +164,9 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
     }
 
     /**
-     * Messages of one queue, in order; none if time is up, or if something else comes first.
+     * Returns the next messages of one queue, in order, or an empty list if the deadline passes first.
      *
-     * @param otherwise what comes first, looked at after each {@link #wake} too
+     * @param otherwise a condition that ends the poll early; it is also checked after each {@link #wake}
      */
     List<ReceivedMessage> poll(long deadlineNanos, BooleanSupplier otherwise) {
         while (true) {
@@ -174,7 +174,7 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
             if (piece.isEmpty()) {
                 return List.of();
             }
-            // Without the lock: network threads go on filling the buffers.
+            // Decode outside the lock, so that network threads can continue to fill the buffers.
             List<ReceivedMessage> messages = piece.get().messages();
             if (!messages.isEmpty()) {
                 return messages;
@@ -254,17 +254,17 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
         return filter.equals(Filter.ALL) ? new FetchReader(queue) : new FilteredReader(queue);
     }
 
-    /** What a poll took from a buffer, not yet in the form of messages. */
+    /** The data that a poll removed from a buffer, not yet decoded into messages. */
     private interface Piece {
 
-        /** Empty if there is nothing in it after all. */
+        /** Decodes the messages. The result is empty if the data was corrupt or held none for this consumer group. */
         List<ReceivedMessage> messages();
     }
 
     /**
-     * Reads one queue ahead. Guarded by the lock. It waits for one thing at a time, an answer or the end of a pause,
-     * and what comes for an older turn is thrown away: so nothing is read twice, and nothing is waited for that was
-     * given up.
+     * Prefetches one queue. Guarded by the lock. A reader waits for one event at a time, either a response or the end
+     * of a pause. Each wait has a turn number, and events of earlier turns are discarded, so nothing is read twice and
+     * a canceled request is never awaited.
      */
     private abstract class Reader {
         final QueueRef queue;
@@ -301,20 +301,20 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
             clear();
         }
 
-        /** Ends what is asked. */
+        /** Cancels the request in flight. */
         abstract void cancel();
 
         abstract void clear();
 
         abstract boolean isEmpty();
 
-        /** Whether enough is buffered, of this queue alone. */
+        /** Returns whether this queue has buffered enough, regardless of the shared limit. */
         abstract boolean full();
 
-        /** @param turn that the answer is for */
+        /** Sends the next read request, whose response belongs to the given turn. */
         abstract void ask(int turn);
 
-        /** Takes messages out of a buffer that has some. */
+        /** Removes messages from the buffer, which must not be empty. */
         abstract Piece takeMessages();
 
         void fetch() {
@@ -335,7 +335,7 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
             return ++turn;
         }
 
-        /** Takes what this reader waits for. */
+        /** Runs the action under the lock if the event belongs to the turn that this reader is waiting for. */
         void arrived(int forTurn, Runnable action) {
             lock.lock();
             try {
@@ -356,7 +356,7 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
             return restarts;
         }
 
-        /** There is something for {@link #poll}. */
+        /** Signals {@link #poll} that this reader has messages or a failure. */
         void offer() {
             if (!withMessages.contains(this)) {
                 withMessages.add(this);
@@ -400,13 +400,13 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
         }
     }
 
-    /** Reads stored batches as they are, over the Fetch stream of the queue's group. */
+    /** Reads batches in their stored format over the Fetch stream of the queue's broker group. */
     private final class FetchReader extends Reader {
         private final FetchLink fetchLink;
         private final Deque<Run> buffer = new ArrayDeque<>();
         private long ownBytes;
         private FetchLink.@Nullable Ask asked;
-        /** Answers in a row that were not what had been stored. */
+        /** The number of consecutive corrupt responses. */
         private int broken;
 
         FetchReader(QueueRef queue) {
@@ -532,13 +532,13 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
                 readAgain(from, seenRestarts, e);
                 return List.of();
             } catch (LinkageError e) {
-                // Decompression may need a library that this program lacks. The position is past the messages already.
+                // Decompression may need a library that is not on the class path. The position has already advanced.
                 readAgain(from, seenRestarts, e);
                 return List.of();
             }
         }
 
-        /** Unless the reader has gone elsewhere meanwhile. */
+        /** Restarts at the given offset, unless the reader was restarted or stopped in the meantime. */
         private void readAgain(long from, int seenRestarts, Throwable why) {
             lock.lock();
             try {
@@ -559,12 +559,12 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
             }
         }
 
-        /** A run that waits to be polled, perhaps in several pieces. */
+        /** A buffered run, which one or more polls consume. */
         private static final class Run {
             final FetchedRun fetched;
-            /** Messages not taken yet. */
+            /** The number of messages not yet polled. */
             int left;
-            /** Of the polling thread. */
+            /** The decoder, which only the polling thread accesses. */
             @Nullable
             RunMessages messages;
 
@@ -580,7 +580,7 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
         }
     }
 
-    /** Has the server pick messages, and gets them one by one. */
+    /** Reads individual messages with the PullMessage RPC, so that the server applies the filter. */
     private final class FilteredReader extends Reader {
         private final Deque<ReceivedMessage> buffer = new ArrayDeque<>();
         private @Nullable ServerStream<PullMessageRequest, PullMessageResponse> stream;
@@ -673,7 +673,7 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
                 broken(StatusCodes.failure(status, "reading " + queue + " at offset " + nextFetch));
                 return;
             }
-            // Filtered or trimmed messages are skipped by the server, which says where to go on.
+            // The server skips filtered and deleted messages, and returns the offset at which to continue.
             nextFetch = Math.max(nextFetch, next);
             if (taken > 0) {
                 offer();

@@ -31,15 +31,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Takes messages when asked, and acknowledges them when asked. A message that is neither acknowledged nor extended
- * within its invisible duration is delivered again, to any consumer of the group. Thread-safe.
+ * A consumer with which the application receives and acknowledges messages explicitly. A received message is hidden
+ * from the other consumers of the group for its invisible duration. Unless it is acknowledged or
+ * {@link #changeInvisible extended} within that time, it is redelivered to any consumer of the group. Thread-safe.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete at the end of a chain takes both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
 public final class SimpleConsumer implements AutoCloseable {
 
     private static final long PAUSE_MILLIS = 50;
 
-    /** How long after its time a receive goes on asking if no replica answers: the next one may. */
+    /** How long a receive keeps retrying after its deadline if no replica responds, since another replica may. */
     private static final long TROUBLE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final ArgosyClient client;
@@ -71,12 +72,12 @@ public final class SimpleConsumer implements AutoCloseable {
     }
 
     /**
-     * Waits for messages, at most for the await duration, and returns as soon as there is one. If no replica answers
-     * when that time is over, this asks for up to 5 s longer.
+     * Returns messages as soon as at least one is available, blocking at most for the {@link Builder#awaitDuration
+     * await duration}. If no replica responds by then, this method retries for up to 5 s longer.
      *
-     * @param messagesMax servers give 32 at most
-     * @param invisible how long the messages are hidden from others, 10 s to 12 h
-     * @return empty if none came
+     * @param messagesMax the maximum number of messages; servers return at most 32
+     * @param invisible how long the messages are hidden from other consumers, from 10 s to 12 h
+     * @return the messages, or an empty list if none arrived in time
      */
     public List<ReceivedMessage> receive(int messagesMax, Duration invisible) {
         Callbacks.refuseToBlock();
@@ -88,7 +89,7 @@ public final class SimpleConsumer implements AutoCloseable {
         }
     }
 
-    /** Begins to ask; the answer knows how it went. */
+    /** Starts a receive without blocking, and returns the object that holds its result. */
     Receiving receiving(int messagesMax, Duration invisible) {
         Checks.within(messagesMax, 1, Integer.MAX_VALUE, "messagesMax");
         Receiving receiving = new Receiving(messagesMax, invisible);
@@ -96,7 +97,7 @@ public final class SimpleConsumer implements AutoCloseable {
         return receiving;
     }
 
-    /** One receive, asked again while it fails for reasons that pass, until the await duration is over. */
+    /** One receive operation, which is retried after transient failures until the await duration has passed. */
     final class Receiving implements Reply<List<ReceivedMessage>> {
         final CompletableFuture<List<ReceivedMessage>> result = new CompletableFuture<>();
         private final int messagesMax;
@@ -106,10 +107,12 @@ public final class SimpleConsumer implements AutoCloseable {
         private volatile Optional<ServerStream<ReceiveMessageRequest, ReceiveMessageResponse>> stream =
                 Optional.empty();
 
-        /** The topic that was asked for last lies in several broker groups: each answers early if it has nothing. */
+        /**
+         * Whether the last requested topic spans several broker groups, each of which responds early if it is empty.
+         */
         private volatile boolean spread;
 
-        /** It does not wait yet: first each of those groups is asked for what it has. */
+        /** Whether the receive is in its first pass, which tries each broker group without long polling. */
         private volatile boolean looks;
 
         private final AtomicInteger turns = new AtomicInteger();
@@ -186,7 +189,7 @@ public final class SimpleConsumer implements AutoCloseable {
             }
         }
 
-        /** The caller does not wait any more. */
+        /** Cancels the receive if it has not completed, because the caller no longer waits for it. */
         void end() {
             if (!result.isDone()) {
                 result.cancel(false);
@@ -195,15 +198,19 @@ public final class SimpleConsumer implements AutoCloseable {
         }
     }
 
-    /** Acknowledges one message. */
+    /**
+     * Acknowledges one message, and blocks until the broker confirms.
+     *
+     * @throws ArgosyException if the acknowledgement failed, in which case the message may be redelivered
+     */
     public void ack(ReceivedMessage message) {
         ack(List.of(message));
     }
 
     /**
-     * Acknowledges messages, one request per topic and broker group.
+     * Acknowledges messages with one request per topic and broker group, and blocks until the brokers confirm.
      *
-     * @throws ArgosyException for the first that was not taken; the others are acknowledged all the same
+     * @throws ArgosyException for the first acknowledgement that failed; the other messages are still acknowledged
      */
     public void ack(Collection<ReceivedMessage> messages) {
         for (CompletableFuture<AckMessageResponse> answer : acknowledge(messages)) {
@@ -211,7 +218,7 @@ public final class SimpleConsumer implements AutoCloseable {
         }
     }
 
-    /** Without waiting. */
+    /** Sends the acknowledgements without waiting for the responses. */
     List<CompletableFuture<AckMessageResponse>> acknowledge(Collection<ReceivedMessage> messages) {
         Map<Place, List<Handle>> byPlace = new LinkedHashMap<>();
         for (ReceivedMessage message : messages) {
@@ -234,12 +241,12 @@ public final class SimpleConsumer implements AutoCloseable {
         }
     }
 
-    /** Hides the message for so long from now on; 0 makes it visible at once. */
+    /** Hides the message from other consumers for the given duration from now. Zero makes it visible immediately. */
     public void changeInvisible(ReceivedMessage message, Duration invisible) {
         ArgosyClient.await(calls.changeInvisible(message, invisible));
     }
 
-    /** Messages that were received and not acknowledged are delivered again. */
+    /** Closes the consumer. Messages that were received but not acknowledged are redelivered. */
     @Override
     public void close() {
         if (!closed) {
@@ -249,7 +256,7 @@ public final class SimpleConsumer implements AutoCloseable {
         }
     }
 
-    /** Where the topics are, in a fixed order; at least one. */
+    /** Returns every pair of subscribed topic and broker group, in a fixed order. The list is never empty. */
     private CompletableFuture<List<Turn>> places() {
         List<CompletableFuture<Route>> routes = topics.keySet().stream()
                 .map(topic -> link.route(topic, link.settings().requestTimeout()))
@@ -272,7 +279,7 @@ public final class SimpleConsumer implements AutoCloseable {
         });
     }
 
-    /** Passes over broker groups that cannot be reached, unless that is all of them. */
+    /** Picks the next target round-robin. Skips unreachable broker groups, unless all of them are unreachable. */
     private Turn next(List<Turn> places) {
         List<Turn> reachable = places.stream()
                 .filter(turn -> !link.isDown(turn.place.brokerGroup()))
@@ -281,10 +288,10 @@ public final class SimpleConsumer implements AutoCloseable {
         return choice.get(Math.floorMod(rotor.getAndIncrement(), choice.size()));
     }
 
-    /** @param groups in how many broker groups the topic lies */
+    /** A topic and broker group to receive from, with the number of broker groups that the topic spans. */
     private record Turn(Place place, int groups) {}
 
-    /** Options of a simple consumer. */
+    /** Configures a {@link SimpleConsumer}. At least one topic is required. Not thread-safe. */
     public static final class Builder {
         private final ArgosyClient client;
         private final String group;
@@ -296,23 +303,32 @@ public final class SimpleConsumer implements AutoCloseable {
             this.group = Checks.group(group);
         }
 
+        /** Subscribes to all messages of a topic. Call this method once per topic. */
         public Builder subscribe(String topic) {
             return subscribe(topic, Filter.ALL);
         }
 
-        /** @throws ArgosyException.Refused if no topic can have that name */
+        /**
+         * Subscribes to the messages of a topic that match the filter.
+         *
+         * @throws ArgosyException.Refused if the topic name is invalid
+         */
         public Builder subscribe(String topic, Filter filter) {
             topics.put(Checks.topic(topic), filter);
             return this;
         }
 
-        /** How long {@link SimpleConsumer#receive} waits for a message, 20 s by default. */
+        /** Sets how long {@link SimpleConsumer#receive} waits for a message. The default is 20 s. */
         public Builder awaitDuration(Duration time) {
             awaitDuration = Checks.positive(time, "awaitDuration");
             return this;
         }
 
-        /** @throws IllegalStateException if no topic was subscribed to */
+        /**
+         * Creates the consumer.
+         *
+         * @throws IllegalStateException if no topic was subscribed to
+         */
         public SimpleConsumer build() {
             if (topics.isEmpty()) {
                 throw new IllegalStateException("subscribe to at least one topic");

@@ -13,18 +13,18 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** A message as its producer sent it, read from the log; parsed when it is first looked into. */
+/** A pulled message in the protobuf form in which its producer sent it. It is parsed on first access. */
 final class StoredMessage extends ReceivedMessage {
 
     private final ByteBuffer bytes;
     private final long timestampMillis;
-    // Racing readers parse the same twice.
+    // Concurrent readers may both parse the message, which is harmless.
     private volatile @Nullable Message parsed;
 
     /**
-     * Keeps the bytes and parses nothing yet.
+     * Creates the message without parsing it.
      *
-     * @param bytes position to limit; kept
+     * @param bytes the encoded message, from position to limit; the buffer is not copied
      */
     StoredMessage(QueueRef queue, long queueOffset, long timestampMillis, ByteBuffer bytes) {
         super(queue, queueOffset);
@@ -36,7 +36,7 @@ final class StoredMessage extends ReceivedMessage {
         Message known = parsed;
         if (known == null) {
             try {
-                // The bytes never change, so that the body can be a view of them.
+                // The bytes never change, so the body can be a view of them.
                 CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
                 in.enableAliasing(true);
                 known = Message.parseFrom(in);

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** What a consumer tells the servers about itself; the rest is up to the kind of consumer. */
+/** Describes a consumer and its subscriptions to the servers. Subclasses handle what a server sends back. */
 class Subscriptions implements Sessions.Owner {
 
     private final ClientType type;

@@ -33,9 +33,9 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Messages for any topics and queues of one broker group, and acknowledgements of what they were made of, in one step:
- * all of it happens, or nothing, and no consumer ever sees a part. Collected and sent by one thread; made by
- * {@link Producer#together}.
+ * An atomic send: stores messages in any topics and queues of one broker group, and acknowledges the messages that they
+ * were derived from. Either all of this takes effect or none of it, and consumers never see a partial result. Create it
+ * with {@link Producer#together}. Not thread-safe.
  *
  * <pre>{@code
  * for (ReceivedMessage order : consumer.receive(32, Duration.ofSeconds(30))) {
@@ -43,17 +43,17 @@ import java.util.concurrent.CompletableFuture;
  * }
  * }</pre>
  *
- * Each order is processed exactly once in this way: if its time is over and another consumer has it, {@code send} fails
- * and stores nothing.
+ * <p>This processes each order exactly once. If the order's invisible duration has expired and another consumer has
+ * received it, {@code send} fails and stores nothing.
  */
 public final class Together {
 
-    /** So long the cluster knows a repetition. */
+    /** The cluster's deduplication window. */
     private static final Duration REPETITION_KNOWN = Duration.ofMinutes(1);
 
     private static final Duration TIMEOUT_MAX = Duration.ofSeconds(50);
 
-    /** What all of one producer's have in common. */
+    /** The state shared by all atomic sends of one producer. */
     record Origin(ClusterLink link, ClientIdentity identity, MessageIdSource ids, Duration timeout) {
 
         Origin {
@@ -64,25 +64,30 @@ public final class Together {
     private final Origin origin;
     private final List<Message> messages = new ArrayList<>();
     private final List<Input> inputs = new ArrayList<>();
-    /** The same for each attempt, so that the cluster knows a repetition. */
+    /** The prepared request, which every attempt reuses so that the cluster can deduplicate retries. */
     private volatile Optional<CompletableFuture<Outputs>> outputs = Optional.empty();
 
     private volatile long firstSentNanos;
     private volatile boolean maybeStored;
 
-    /** Whether {@link #outputs} were made from a stale route and never stored, so that they can be made again. */
+    /** Whether {@link #outputs} came from a stale route and were never stored, so that they can be rebuilt. */
     private volatile boolean misrouted;
 
     private record Input(String group, ReceivedMessage message) {}
 
-    /** What is sent, with its names and places. */
+    /** The prepared request, with its target broker group and message IDs. */
     private record Outputs(String brokerGroup, List<MessageId> ids, SendTogetherRequest request) {}
 
     Together(Origin origin) {
         this.origin = origin;
     }
 
-    /** Sends this as well; without a delivery time. The order of messages for one queue is kept. */
+    /**
+     * Adds a message to send. Messages for one queue are stored in the order in which they were added.
+     *
+     * @throws IllegalArgumentException if the message is delayed
+     * @throws IllegalStateException if this atomic send was already sent
+     */
     public Together add(Message message) {
         requireUnsent();
         if (message.deliverAt().isPresent() || message.deliverAfter().isPresent()) {
@@ -93,9 +98,10 @@ public final class Together {
     }
 
     /**
-     * Acknowledges this as well.
+     * Adds a received message to acknowledge.
      *
-     * @param group the consumer group that received it
+     * @param group the consumer group that received the message
+     * @throws IllegalStateException if this atomic send was already sent
      */
     public Together acknowledge(String group, ReceivedMessage message) {
         requireUnsent();
@@ -110,19 +116,22 @@ public final class Together {
     }
 
     /**
-     * Sends and waits. May be called again after a failure, within a minute: what was stored after all is not stored
-     * twice.
+     * Performs the atomic send and blocks until it is stored. After a failure, this method can safely be called again
+     * on the same object within one minute, because the cluster deduplicates the retry.
      *
-     * @return a receipt for each message, in the order in which they were added
-     * @throws ArgosyException if nothing happened, or if it is not known whether it did
-     *     ({@link ArgosyException.UnknownOutcome}); with the code {@code INVALID_RECEIPT_HANDLE} a message that was to
-     *     be acknowledged is not in this consumer's hands any more
+     * @return one receipt per message, in the order in which the messages were added
+     * @throws ArgosyException if the send had no effect, or if the outcome is unknown
+     *     ({@link ArgosyException.UnknownOutcome}); the code {@code INVALID_RECEIPT_HANDLE} means that this consumer no
+     *     longer holds a message that was to be acknowledged
      */
     public List<SendReceipt> send() {
         return ArgosyClient.await(sendAsync());
     }
 
-    /** Sends without waiting. The future completes on a network thread: actions chained to it must not block. */
+    /**
+     * Like {@link #send()}, but does not block. The future completes on a network thread, so actions chained to it must
+     * not block.
+     */
     public CompletableFuture<List<SendReceipt>> sendAsync() {
         if (messages.isEmpty()) {
             throw new IllegalStateException(
@@ -144,8 +153,8 @@ public final class Together {
     }
 
     /**
-     * That the last attempt did nothing says nothing of earlier ones, unless an input is in other hands while the
-     * cluster would know a repetition.
+     * Reports an unknown outcome if an earlier attempt may have stored the messages. An invalid receipt handle within
+     * the deduplication window is definite, because a stored attempt would have been recognized as a duplicate.
      */
     private RuntimeException told(RuntimeException failure) {
         boolean known = origin.link.nanoTime() - firstSentNanos < REPETITION_KNOWN.toNanos();
@@ -218,7 +227,7 @@ public final class Together {
                 .thenApply(answer -> receipts(answer.getPlacesList(), made.ids, made.brokerGroup));
     }
 
-    /** One that has all topics; if there are several, one that answers and takes messages. */
+    /** Chooses a broker group that hosts all topics, preferring one that is reachable and writable. */
     private String brokerGroup(Map<String, Route> routes) {
         Set<String> ofInputs = new LinkedHashSet<>();
         inputs.forEach(input -> ofInputs.add(input.message.queue().group()));
@@ -249,7 +258,7 @@ public final class Together {
     }
 
     private static int queueId(Message message, String brokerGroup, Route route) {
-        // Also those that are read-only: a broker group that is leaving takes what is made of its own messages.
+        // Include read-only queues: a draining broker group still accepts messages derived from its own messages.
         List<Queue> queues = route.queues().stream()
                 .filter(queue -> queue.group().equals(brokerGroup))
                 .toList();

@@ -9,10 +9,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A topic, over all broker groups that have it.
+ * The state and settings of a topic, combined over all broker groups that host it.
  *
- * @param brokerGroups in which it lies
- * @param messages that can be read now
+ * @param brokerGroups the names of the broker groups that host the topic
+ * @param queues the total number of queues
+ * @param messages the number of messages that can currently be read
  */
 public record TopicDescription(
         String name,
@@ -48,7 +49,7 @@ public record TopicDescription(
                         : WhenFull.DELETE_OLDEST);
     }
 
-    /** With its part in another broker group; the settings are those of this one. */
+    /** Merges in the description from another broker group, keeping the settings of this one. */
     TopicDescription plus(TopicDescription other) {
         return new TopicDescription(
                 name,

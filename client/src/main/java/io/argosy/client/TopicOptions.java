@@ -7,20 +7,21 @@ import io.argosy.proto.v1.TopicType;
 import java.time.Duration;
 
 /**
- * Settings of a topic: {@code new TopicOptions().queues(8).type(Type.FIFO)}. What is not named is the cluster's default
- * for a new topic, and stays as it is for an existing one. Immutable: each method returns a copy.
+ * The settings to apply to a topic, for example {@code new TopicOptions().queues(8).type(Type.FIFO)}. An option that is
+ * not set takes the cluster's default in a new topic, and keeps its value in an existing one. Immutable: each method
+ * returns a copy.
  */
 public final class TopicOptions {
 
-    /** Which messages a topic takes. */
+    /** The kind of messages that a topic accepts. */
     public enum Type {
-        /** Ordinary ones, those for later, and those within transactions. */
+        /** Ordinary, delayed and transactional messages. */
         NORMAL,
-        /** Messages with a message group, which come in order. */
+        /** Messages with a message group, which are delivered in order within that group. */
         FIFO
     }
 
-    /** What clients may do with a topic. */
+    /** The operations that clients may perform on a topic. */
     public enum Permission {
         READ_WRITE,
         READ,
@@ -28,16 +29,17 @@ public final class TopicOptions {
         NONE
     }
 
-    /** What happens when the log is full and messages of the topic are unread. */
+    /** The behavior when the log is full and the topic has unconsumed messages. */
     public enum WhenFull {
+        /** Deletes the oldest messages, even if they are unconsumed. */
         DELETE_OLDEST,
-        /** New messages are refused, and no unread one is deleted. */
+        /** Rejects new messages, and deletes no unconsumed message. */
         REFUSE
     }
 
     private final AlterTopicRequest named;
 
-    /** Names nothing. */
+    /** Creates options in which nothing is set. */
     public TopicOptions() {
         this(AlterTopicRequest.newBuilder());
     }
@@ -46,28 +48,33 @@ public final class TopicOptions {
         this.named = named.build();
     }
 
-    /** In all broker groups together. Queues are never taken away. */
+    /** Sets the total number of queues over all broker groups. The number can never be reduced. */
     public TopicOptions queues(int count) {
         return new TopicOptions(named.toBuilder().setQueueCount(Checks.within(count, 1, 1 << 20, "queues")));
     }
 
-    /** How long messages are kept, read or not: a minute to ten years. One that is shortened counts an hour later. */
+    /**
+     * Sets how long messages are kept, whether or not they were consumed: from one minute to ten years. A reduction
+     * takes effect after one hour.
+     */
     public TopicOptions retention(Duration time) {
-        // To the cluster 0 means "not named".
+        // The cluster treats 0 as "not set".
         long millis = Math.max(1, Checks.positive(time, "retention").toMillis());
         return new TopicOptions(named.toBuilder().setRetentionMillis(millis));
     }
 
+    /** Sets the kind of messages that the topic accepts. */
     public TopicOptions type(Type type) {
         return new TopicOptions(named.toBuilder().setType(TopicType.valueOf("TOPIC_TYPE_" + type.name())));
     }
 
-    /** For an existing topic; a new one can be read and written. */
+    /** Sets the permission of an existing topic. A new topic is always readable and writable. */
     public TopicOptions permission(Permission permission) {
         return new TopicOptions(
                 named.toBuilder().setPermission(TopicPermission.valueOf("TOPIC_PERMISSION_" + permission.name())));
     }
 
+    /** Sets the behavior when the log is full and the topic has unconsumed messages. */
     public TopicOptions whenFull(WhenFull what) {
         return new TopicOptions(
                 named.toBuilder().setWhenFull(io.argosy.proto.v1.WhenFull.valueOf("WHEN_FULL_" + what.name())));

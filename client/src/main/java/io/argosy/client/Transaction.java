@@ -3,10 +3,11 @@ package io.argosy.client;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A message that is stored, and that consumers get only after {@link #commit}. Thread-safe.
+ * An open transaction with one half message, which is stored but invisible to consumers until {@link #commit}.
+ * Thread-safe.
  *
- * <p>The first end holds. The same one may be told again; the opposite one is refused. Without an end, the cluster asks
- * a {@link TransactionChecker} after some seconds.
+ * <p>The first decision is final. Repeating it is safe, and the opposite decision is rejected. If no decision arrives
+ * within some seconds, the cluster asks a {@link TransactionChecker}.
  */
 public final class Transaction {
 
@@ -18,35 +19,35 @@ public final class Transaction {
         this.receipt = receipt;
     }
 
-    /** Of the message. */
+    /** Returns the receipt of the half message. */
     public SendReceipt receipt() {
         return receipt;
     }
 
     /**
-     * Gives the message to consumers.
+     * Commits the transaction, which makes the message visible to consumers. Blocks until the cluster confirms.
      *
-     * @throws ArgosyException.Refused if the transaction was rolled back, or ended long ago
+     * @throws ArgosyException.Refused if the transaction was rolled back, or ended so long ago that it is forgotten
      */
     public void commit() {
         ArgosyClient.await(commitAsync());
     }
 
     /**
-     * The message will never be delivered.
+     * Rolls the transaction back, so that the message is never delivered. Blocks until the cluster confirms.
      *
-     * @throws ArgosyException.Refused if the transaction was committed, or ended long ago
+     * @throws ArgosyException.Refused if the transaction was committed, or ended so long ago that it is forgotten
      */
     public void rollback() {
         ArgosyClient.await(rollbackAsync());
     }
 
-    /** As {@link #commit}, without waiting. */
+    /** Like {@link #commit}, but does not block. Actions chained to the future must not block either. */
     public CompletableFuture<Void> commitAsync() {
         return calls.end(receipt, TransactionDecision.COMMIT);
     }
 
-    /** As {@link #rollback}, without waiting. */
+    /** Like {@link #rollback}, but does not block. Actions chained to the future must not block either. */
     public CompletableFuture<Void> rollbackAsync() {
         return calls.end(receipt, TransactionDecision.ROLLBACK);
     }

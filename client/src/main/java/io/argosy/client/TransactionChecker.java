@@ -1,17 +1,20 @@
 package io.argosy.client;
 
 /**
- * Says how transactions ended of which the cluster has not heard the end: their producer died, or its answer was lost.
- * Any living producer of the topic may be asked, also about transactions of another process, so the answer must come
- * from what they all share, such as the application's database. Called on threads of the producer's own; it may block.
+ * Answers transaction status checks. The cluster sends a check when it has received no commit or rollback, for example
+ * because the producer crashed or the request was lost.
+ *
+ * <p>Any running producer of the topic may be asked, even about another process's transaction. The answer must
+ * therefore come from shared state, such as the application's database. The checker is called concurrently on the
+ * producer's own threads, and may block.
  */
 @FunctionalInterface
 public interface TransactionChecker {
 
     /**
-     * An exception counts as {@link TransactionDecision#UNKNOWN}.
+     * Returns the outcome of a transaction. An exception counts as {@link TransactionDecision#UNKNOWN}.
      *
-     * @param message as it was sent
+     * @param message the transaction's half message, as it was sent
      */
     TransactionDecision check(ReceivedMessage message) throws Exception;
 }

@@ -11,15 +11,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Passes the cluster's questions about transactions to the application, and its answers back. */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete at the end of a chain takes both outcomes.
+/** Runs the application's {@link TransactionChecker} for each status check, and sends its decision to the cluster. */
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
 final class TransactionChecks implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(TransactionChecks.class);
 
     private static final int THREADS = 4;
 
-    /** Questions that wait. Those beyond are asked again later, by the cluster. */
+    /** The maximum number of queued checks. Further checks are dropped, and the cluster repeats them later. */
     private static final int WAITING_MAX = 10_000;
 
     private final TransactionChecker checker;
@@ -39,7 +39,7 @@ final class TransactionChecks implements AutoCloseable {
         threads.allowCoreThreadTimeOut(true);
     }
 
-    /** On a network thread. */
+    /** Queues a status check. Called on a network thread. */
     void asked(String brokerGroup, RecoverOrphanedTransactionCommand question) {
         try {
             threads.execute(() -> answer(brokerGroup, question));
@@ -52,7 +52,7 @@ final class TransactionChecks implements AutoCloseable {
         ReceivedMessage message = new DeliveredMessage(question.getMessage(), brokerGroup);
         TransactionDecision decision = decide(message);
         if (decision == TransactionDecision.UNKNOWN) {
-            return; // The cluster asks again by itself.
+            return; // The cluster repeats the check later.
         }
         EndTransactionRequest.Builder transaction = EndTransactionRequest.newBuilder()
                 .setTopic(question.getMessage().getTopic())
@@ -78,7 +78,7 @@ final class TransactionChecks implements AutoCloseable {
         }
     }
 
-    /** Questions that wait are left to others. */
+    /** Drops the queued checks, which other producers will answer. */
     @Override
     public void close() {
         threads.getQueue().clear();

@@ -1,11 +1,11 @@
 package io.argosy.client;
 
-/** What a {@link TransactionChecker} says of a transaction. */
+/** The outcome of a transaction, as reported by a {@link TransactionChecker}. */
 public enum TransactionDecision {
-    /** It was done: consumers get the message. */
+    /** The local transaction committed, so the message is delivered to consumers. */
     COMMIT,
-    /** It was not done, and never will be: consumers do not get the message. */
+    /** The local transaction did not commit and never will, so the message is not delivered. */
     ROLLBACK,
-    /** Not decided yet: the cluster asks again later. */
+    /** The outcome is not known yet. The cluster checks again later. */
     UNKNOWN
 }

@@ -31,21 +31,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Tells the cluster how transactions ended. One alone leaves at once; those that come while some requests to their
- * broker group are under way leave together in the next one, and so do those that follow the outcomes of one batch.
- * Thread-safe.
+ * Sends commit and rollback decisions to the cluster. A single decision is sent immediately. Decisions are batched
+ * while the maximum number of requests to their broker group is in flight, and when they come from the callbacks of one
+ * sent batch. Thread-safe.
  */
 final class TransactionEnder {
 
     private static final int REQUESTS_MAX = 4;
     private static final int ENDS_MAX = 1024;
 
-    /** As many as brokers take. A batch whose ends come in one request is released as it is. */
+    /**
+     * The brokers' limit per request. If all decisions of a batch arrive in one request, the batch is released whole.
+     */
     private static final int TICKETS_MAX = 10_000;
 
     private static final long SINGLY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** @param deadlineNanos requests before it end by their own, which are earlier: so none waits for longer */
+    /**
+     * A commit or rollback that waits to be sent. Earlier requests have earlier deadlines, so no decision stays queued
+     * beyond its own deadline.
+     */
     private record End<T>(T asked, String topic, long deadlineNanos, CompletableFuture<Void> result) {
 
         private String what() {
@@ -61,7 +66,11 @@ final class TransactionEnder {
     private final Map<String, ByIds> byIds = new ConcurrentHashMap<>();
     private final Map<String, ByTickets> byTickets = new ConcurrentHashMap<>();
 
-    /** @param timeout how long each request is tried */
+    /**
+     * Creates the sender for one producer.
+     *
+     * @param timeout how long each request is retried
+     */
     TransactionEnder(ClusterLink link, ClientIdentity identity, Duration timeout) {
         this.link = link;
         this.identity = identity;
@@ -73,14 +82,14 @@ final class TransactionEnder {
                 .add(request, request.getTopic().getName());
     }
 
-    /** Of a message that came in a compact batch. */
+    /** Ends the transaction of a message that was sent in a compact batch. */
     CompletableFuture<Void> end(QueueRef queue, Ticket ticket, boolean commit) {
         return byTickets
                 .computeIfAbsent(queue.group(), ByTickets::new)
                 .add(new Decision(ticket, commit), queue.topic());
     }
 
-    /** Ends of one form to one broker group; guarded by its own monitor. */
+    /** The queue of decisions of one format for one broker group. Guarded by its own monitor. */
     private abstract class Lane<T> {
         final String brokerGroup;
         private final Deque<End<T>> waiting = new ArrayDeque<>();
@@ -90,10 +99,10 @@ final class TransactionEnder {
             this.brokerGroup = brokerGroup;
         }
 
-        /** In a request that leaves now; under the monitor. */
+        /** Returns the maximum number of decisions in a request that is sent now. Called with the monitor held. */
         abstract int endsMax(long nowNanos);
 
-        /** Calls {@link #sendNext} before it tells the outcomes: the next request leaves before user code runs. */
+        /** Sends the decisions. Calls {@link #sendNext} before completing them, so that user code delays no request. */
         abstract void send(List<End<T>> ends);
 
         final CompletableFuture<Void> add(T asked, String topic) {
@@ -146,7 +155,7 @@ final class TransactionEnder {
         }
     }
 
-    /** Runs of tickets; only failures are answered singly. */
+    /** Sends decisions as ranges of tickets. The response lists only the failures. */
     private final class ByTickets extends Lane<Decision> {
 
         ByTickets(String brokerGroup) {
@@ -201,10 +210,10 @@ final class TransactionEnder {
         }
     }
 
-    /** As official clients say them, each with the id of its transaction. */
+    /** Sends decisions with their transaction IDs, as the RocketMQ gRPC clients do. */
     private final class ByIds extends Lane<EndTransactionRequest> {
 
-        /** Until then its servers are not asked again for the call that they did not know. */
+        /** The time until which decisions are sent individually, because the brokers do not support the batch RPC. */
         private long singlyUntilNanos;
 
         private boolean singly;
@@ -270,15 +279,16 @@ final class TransactionEnder {
         }
     }
 
-    /** Brokers of an older version don't know this call. */
+    /** Returns whether the failure means that an older broker does not support the batch RPC. */
     private static boolean isUnknownCall(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         return cause instanceof CallFailure call && call.kind() == CallFailure.Kind.REFUSED && call.code() == 0;
     }
 
     /**
-     * Those that the leader cannot decide now are asked for again, beside the lane, so that they hold up no others. A
-     * request of such ends alone is refused as a whole, and repeated with pauses like any other.
+     * Completes each decision with its result. Decisions that the leader cannot process now are retried outside the
+     * queue, so that they delay no others. A request that has only such decisions is rejected as a whole and retried
+     * with backoff, like any other request.
      */
     private static <T> void tell(List<End<T>> ends, List<Status> results, Consumer<List<End<T>>> askAgain) {
         List<End<T>> again = new ArrayList<>(0);
@@ -288,7 +298,7 @@ final class TransactionEnder {
                 end.result.complete(null);
             } else if (i < results.size()
                     && results.get(i).getCode() == Code.TOO_MANY_REQUESTS
-                    && again.size() + 1 < ends.size()) { // Fewer each time, whatever is answered.
+                    && again.size() + 1 < ends.size()) { // Each retry is smaller, so this terminates.
                 again.add(end);
             } else {
                 end.result.completeExceptionally(

@@ -1,5 +1,5 @@
 /**
- * The Java client of Argosy. Start with {@link io.argosy.client.ArgosyClient}:
+ * The Argosy Java client. Start with {@link io.argosy.client.ArgosyClient}:
  *
  * <pre>{@code
  * try (ArgosyClient client = ArgosyClient.builder().endpoints("127.0.0.1:8081").build();
@@ -17,17 +17,23 @@
  * }
  * }</pre>
  *
- * <p>One client has one connection to each server, shared by all its producers and consumers. Endpoints may be name
- * servers or brokers; one that answers is enough, the rest is learned.
+ * <p>A client keeps one connection to each server, which all its producers and consumers share. Endpoints may be name
+ * servers or brokers. One reachable endpoint is enough, because the client discovers the other servers.
  *
- * <p>What holds: a send that returned is stored by a majority of replicas, on their disks unless the group flushes
- * asynchronously. Retries carry the same message id, so that what the cluster stored once stays stored once. Sends
- * acknowledged for one queue were stored in the order in which they were accepted. Memory is bounded by the options of
- * each producer and consumer.
+ * <p>Consumers: a {@link io.argosy.client.PushConsumer} calls a listener and acknowledges for you. With a
+ * {@link io.argosy.client.SimpleConsumer}, you receive and acknowledge each message. A
+ * {@link io.argosy.client.PullConsumer} reads queues by offset, like a Kafka consumer.
  *
- * <p>Threads: callers' threads encode; gRPC's shared network threads run callbacks and complete futures, so actions
- * chained to a future must not block; one timer thread per client; listener threads belong to their push consumer.
- * Failures are {@link io.argosy.client.ArgosyException}s, whose message says what to do.
+ * <p>Guarantees: when a send succeeds, a majority of replicas has stored the message, on disk unless the broker group
+ * flushes asynchronously. The client's retries keep the message ID, and a broker group deduplicates them. Successful
+ * sends to one queue are stored in the order in which the producer accepted them. Delivery is at least once. The
+ * options of each producer and consumer bound its memory.
+ *
+ * <p>Threads: messages are encoded on the calling thread. Send callbacks run and futures complete on gRPC's shared
+ * network threads or on the client's timer thread, so they must not block; a blocking client method that is called from
+ * a send callback throws {@link java.lang.IllegalStateException}. Each push consumer has its own listener threads.
+ *
+ * <p>Failures are reported as {@link io.argosy.client.ArgosyException}, whose subclass tells whether a retry is safe.
  */
 @NullMarked
 package io.argosy.client;

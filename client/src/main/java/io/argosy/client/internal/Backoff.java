@@ -2,7 +2,7 @@ package io.argosy.client.internal;
 
 import java.util.random.RandomGenerator;
 
-/** Waits between attempts: doubling, capped, half of it random so that many clients do not come back at once. */
+/** Computes capped exponential backoff. Half of each delay is random, so that clients do not retry in lockstep. */
 final class Backoff {
 
     static final long FIRST_MILLIS = 10;
@@ -10,7 +10,7 @@ final class Backoff {
 
     private Backoff() {}
 
-    /** @param round 0 for the first wait */
+    /** Returns the delay in milliseconds before a retry. The first retry is round 0. */
     static long millis(int round, RandomGenerator random) {
         long full = Math.min(LAST_MILLIS, FIRST_MILLIS << Math.min(round, 10));
         return full / 2 + random.nextLong(full / 2 + 1);

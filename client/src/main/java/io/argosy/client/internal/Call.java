@@ -13,49 +13,54 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One call to one server, short or long: the only place where the client touches gRPC's own. That one takes one caller
- * at a time, throws once it was cancelled, and may tell of its end before the method that caused it has returned. Here
- * any thread may do anything at any time, because this holds:
- *
+ * A thread-safe wrapper of one unary or streaming gRPC call to one server, and the only class that uses gRPC's
+ * {@code ClientCall}. A {@code ClientCall} is not thread-safe, throws after cancellation, and may report its end before
+ * the method that caused it returns. This wrapper may be called from any thread at any time, and guarantees:
  * <ul>
- *   <li>{@code ended} is called exactly once, whichever side ended the call and whatever gRPC does, and nothing is
- *       called after it.
- *   <li>Nothing is told inside a method of any call: the user may hold a lock there, and be in the middle of a change.
- *   <li>No method throws. A call that has ended ignores further methods: the user takes back what it gave to the call
- *       in {@code ended}.
+ *   <li>{@code ended} is called exactly once, whichever side ends the call, and no callback follows it.
+ *   <li>No callback runs inside a method of any call, so the caller may hold a lock and be in the middle of an update.
+ *   <li>No method throws. After the end, methods have no effect; the listener reclaims outstanding work in
+ *       {@code ended}.
  * </ul>
  */
 final class Call<Q, R> {
 
     private static final Logger log = LoggerFactory.getLogger(Call.class);
 
-    /** Whether this thread is inside gRPC on behalf of some call. */
+    /** Whether the current thread is inside a gRPC method on behalf of any call. */
     private static final ThreadLocal<Boolean> INSIDE = ThreadLocal.withInitial(() -> false);
 
     /**
-     * Hears one thing after the other, on a network thread or the timer thread; must not block. If it throws, the call
-     * ends.
+     * Receives a call's events one at a time, on a network thread or the timer thread. It must not block. If it throws,
+     * the call ends.
      */
     interface User<R> {
 
         void answered(R answer);
 
-        /** @param status of gRPC, or what the call was ended with; OK if the server ended it in good order */
+        /**
+         * Called exactly once, when the call has ended.
+         *
+         * @param status the status from gRPC or from {@link Call#end}; OK if the server completed the call normally
+         */
         void ended(Status status);
     }
 
-    /** What is called where. */
+    /** The server, method, options and client identity of a call. */
     record Spec<Q, R>(HostPort server, MethodDescriptor<Q, R> method, CallOptions options, ClientIdentity identity) {}
 
-    /** What may be asked of gRPC. */
+    /**
+     * The state of the underlying gRPC call. {@link #start} moves NEW to OPEN, {@link #finish} moves OPEN to FINISHED,
+     * and {@link #end} moves any state to LEFT.
+     */
     private enum State {
-        /** Only to start. */
+        /** Not started yet. */
         NEW,
-        /** Everything. */
+        /** Started; all operations are allowed. */
         OPEN,
-        /** Everything but to send. */
+        /** Half-closed; no more requests can be sent. */
         FINISHED,
-        /** Nothing any more. */
+        /** Canceled; no operation is allowed. */
         LEFT
     }
 
@@ -63,13 +68,13 @@ final class Call<Q, R> {
     private final Spec<Q, R> spec;
     private final User<R> user;
 
-    /** What gRPC is asked for, one thing after the other; guards the next two. */
+    /** Serializes the operations on the gRPC call, and guards the next two fields. */
     private final SynchronizationContext steps = new SynchronizationContext((thread, failure) -> grpcThrew(failure));
 
     private State state = State.NEW;
     private @Nullable ClientCall<Q, R> call;
 
-    /** What the user is told, one thing after the other; guards {@link #over}. */
+    /** Serializes the listener's callbacks, and guards {@link #over}. */
     private final SynchronizationContext events = new SynchronizationContext((thread, failure) -> userThrew(failure));
 
     private boolean over;
@@ -81,7 +86,11 @@ final class Call<Q, R> {
         this.user = user;
     }
 
-    /** @param answersMax that may come before {@link #more} is called */
+    /**
+     * Starts the call.
+     *
+     * @param answersMax the number of responses that may arrive before {@link #more} is called
+     */
     void start(int answersMax) {
         steps.execute(() -> {
             if (state == State.NEW) {
@@ -97,7 +106,7 @@ final class Call<Q, R> {
         });
     }
 
-    /** Asks once, and for all that is answered. */
+    /** Starts the call, sends a single request, and accepts any number of responses. */
     void ask(Q request) {
         start(Integer.MAX_VALUE);
         send(request);
@@ -108,7 +117,7 @@ final class Call<Q, R> {
         step(now -> now == State.OPEN, open -> open.sendMessage(message));
     }
 
-    /** Nothing more will be sent. */
+    /** Half-closes the call: no more requests will be sent. */
     void finish() {
         step(now -> now == State.OPEN, open -> {
             state = State.FINISHED;
@@ -116,23 +125,23 @@ final class Call<Q, R> {
         });
     }
 
-    /** One more answer may come. */
+    /** Allows one more response (flow control). */
     void more() {
         step(now -> now != State.LEFT, open -> open.request(1));
     }
 
-    /** Ends it from this side, whatever gRPC makes of it. The user hears the status, after this has returned. */
+    /** Cancels the call. The listener gets this status after this method returns, whatever gRPC reports. */
     void end(Status status) {
         step(now -> now != State.LEFT, open -> {
             state = State.LEFT;
             open.cancel(status.getDescription(), status.getCause());
         });
-        steps.execute(() -> state = State.LEFT); // Also if it has not been started.
+        steps.execute(() -> state = State.LEFT); // Covers a call that never started.
         events.executeLater(() -> over(status));
         link.later(0, events::drain);
     }
 
-    /** Unless gRPC would not take it any more. */
+    /** Runs an operation on the gRPC call, unless the current state does not allow it. */
     private void step(Predicate<State> allowed, Consumer<ClientCall<Q, R>> action) {
         steps.execute(() -> {
             ClientCall<Q, R> open = call;
@@ -157,7 +166,7 @@ final class Call<Q, R> {
         if (INSIDE.get() && !Thread.currentThread().equals(telling)) {
             link.later(0, events::drain);
         } else {
-            // If this thread is just telling something else, the event waits for the end of that.
+            // If this thread is already inside a callback, the event runs after that callback returns.
             events.drain();
         }
     }

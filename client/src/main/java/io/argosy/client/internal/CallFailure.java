@@ -1,22 +1,22 @@
 package io.argosy.client.internal;
 
 /**
- * A call that ended without the answer the caller wanted. Stackless: the place that made the call says more than the
- * network thread that noticed.
+ * The failure of an RPC. It has no stack trace, because the stack of the network thread that detected the failure is
+ * not informative.
  */
 public final class CallFailure extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
-    /** What the caller can do about it. */
+    /** The category of a failure, which determines whether a retry is useful and safe. */
     public enum Kind {
-        /** No server could be reached; nothing is known to have happened. */
+        /** No server could be reached, and the request is not known to have taken effect. */
         NOT_REACHABLE,
-        /** The server understood and said no; repeating the same request is pointless. */
+        /** The server rejected the request, so retrying it unchanged is pointless. */
         REFUSED,
-        /** The server said that it cannot right now. */
+        /** The server is temporarily unable to process the request. */
         BUSY,
-        /** Time ran out; the request may have taken effect. */
+        /** The request timed out, and may have taken effect. */
         UNKNOWN_OUTCOME,
         /** The client was closed. */
         CLOSED
@@ -26,7 +26,7 @@ public final class CallFailure extends RuntimeException {
     private final int code;
     private final boolean followsUnknownOutcome;
 
-    /** @param code of the protocol, 0 if no server answered */
+    /** Creates a failure with a RocketMQ status code, which is 0 if no server responded. */
     public CallFailure(Kind kind, int code, String message) {
         this(kind, code, message, false);
     }

@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Knows which threads are inside a callback of the client. Waiting there would wait for the very thread that brings the
- * answer, so it is refused instead of hanging.
+ * Tracks which threads are inside a client callback. Blocking there would deadlock the thread that delivers the
+ * response, so blocking calls throw instead.
  */
 public final class Callbacks {
 
@@ -35,8 +35,8 @@ public final class Callbacks {
     }
 
     /**
-     * Runs the task at once; inside a callback, when that has ended. The outcomes of a whole batch are one callback, so
-     * what is asked for in all of them can leave together.
+     * Runs the task immediately, or after the current callback if there is one. All outcomes of a batch are reported in
+     * one callback, so the requests that they trigger can be batched.
      */
     public static void afterwards(Runnable task) {
         if (inside()) {
@@ -58,7 +58,7 @@ public final class Callbacks {
         }
     }
 
-    /** Waits for the end of something, whatever it is; false if it did not come in time. */
+    /** Waits until the future completes, normally or exceptionally. Returns false on timeout or interruption. */
     public static boolean awaitEnd(CompletableFuture<?> future, Duration timeout) {
         refuseToBlock();
         try {

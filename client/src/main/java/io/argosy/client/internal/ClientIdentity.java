@@ -12,10 +12,13 @@ import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Optional;
 
-/** The headers of one producer or consumer: its id, and a signature if it has an access key. Thread-safe. */
+/**
+ * Creates the request headers of one producer or consumer: its client ID, and a signature if it has an access key.
+ * Thread-safe.
+ */
 public final class ClientIdentity {
 
-    /** What servers show for this client. */
+    /** The client version that is reported to servers. */
     public static final String VERSION = "0.1.0";
 
     private static final Metadata.Key<String> CLIENT_ID = key("x-mq-client-id");
@@ -28,13 +31,13 @@ public final class ClientIdentity {
     private static final Metadata.Key<String> AUTHORIZATION = key("authorization");
     private static final DateTimeFormatter DATE_FORMAT =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
-    /** Servers allow for hours of difference; a new signature for each call would bring nothing. */
+    /** How long a signature is reused. Servers tolerate hours of clock skew, so signing each call gains nothing. */
     private static final long SIGNATURE_MILLIS = 60_000;
 
-    /** What servers take for a client in Java: it works through an answer in order, and chooses queues. */
+    /** The language header of a client that chooses queues and processes the messages of a response in order. */
     private static final String IN_ORDER = "JAVA";
 
-    /** Of each message group it gets one message at a time, of many groups at once. */
+    /** The language header of a client that gets one message per message group, from many groups at once. */
     private static final String SIDE_BY_SIDE = "ARGOSY";
 
     private final String clientId;
@@ -56,7 +59,7 @@ public final class ClientIdentity {
         this.clock = settings.clock();
     }
 
-    /** For a consumer that works on all messages of an answer at once. */
+    /** Returns the identity of a consumer that processes all messages of a response concurrently. */
     public static ClientIdentity sideBySide(String clientId, ClientSettings settings) {
         return new ClientIdentity(clientId, SIDE_BY_SIDE, settings);
     }
@@ -69,7 +72,7 @@ public final class ClientIdentity {
         return namespace;
     }
 
-    /** Headers for one call; gRPC changes what it is given, so each call needs its own. */
+    /** Returns new headers for one call. They cannot be shared, because gRPC modifies them. */
     Metadata headers() {
         Metadata headers = new Metadata();
         headers.put(CLIENT_ID, clientId);

@@ -8,15 +8,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a client is built from.
+ * The connection settings of a client.
  *
- * @param accessPoints name servers or brokers, asked in this order; any one that lives is enough
- * @param namespace empty for none
+ * @param accessPoints the name servers or brokers to bootstrap from, tried in this order; one reachable is enough
+ * @param namespace the resource namespace, or empty for none
  * @param tls whether connections are encrypted
- * @param trustedCertificates PEM file of the authorities to trust; the JVM's own if empty
- * @param certificate what the client shows to servers, if it has one
- * @param requestTimeout how long one attempt at one replica may take
- * @param clock wall time, for message ids and time stamps
+ * @param trustedCertificates the PEM file of the trusted certificate authorities, or empty for those of the JVM
+ * @param certificate the client certificate for mutual TLS, if any
+ * @param requestTimeout the timeout of one attempt on one replica
+ * @param clock the wall clock for message IDs and timestamps
  */
 public record ClientSettings(
         List<HostPort> accessPoints,
@@ -33,7 +33,7 @@ public record ClientSettings(
         accessPoints = List.copyOf(accessPoints);
     }
 
-    /** How the client identifies itself to servers that check it. */
+    /** The credentials with which the client signs its requests. */
     public record AccessKey(String accessKey, String secretKey, Optional<String> sessionToken) {
 
         @Override

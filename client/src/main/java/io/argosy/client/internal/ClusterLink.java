@@ -21,7 +21,7 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**
- * A client's way to one cluster: its time, its connections, whom to ask, and the calls that need one answer.
+ * A client's access to one cluster: its timer, connections, routes, leader tracking and unary RPCs with failover.
  * Thread-safe.
  */
 public final class ClusterLink implements AutoCloseable {
@@ -36,7 +36,11 @@ public final class ClusterLink implements AutoCloseable {
     private final AtomicInteger anyoneRotor = new AtomicInteger();
     private volatile boolean closed;
 
-    /** @param identity for questions about routes and leaders; producers and consumers have identities of their own */
+    /**
+     * Creates the link without connecting.
+     *
+     * @param identity the identity for route and leader lookups; producers and consumers have their own
+     */
     public ClusterLink(ClientSettings settings, ClientIdentity identity, Surroundings surroundings) {
         this.settings = settings;
         this.timing = surroundings.timing();
@@ -65,19 +69,19 @@ public final class ClusterLink implements AutoCloseable {
         }
     }
 
-    // --- time
+    // --- Time.
 
-    /** As System.nanoTime; deadlines are counted in it. */
+    /** Returns the monotonic time in which deadlines are expressed, like {@link System#nanoTime}. */
     public long nanoTime() {
         return timing.nanoTime();
     }
 
-    /** Runs the task on the timer thread; false if the client is closed. */
+    /** Schedules the task on the timer thread. Returns false, without scheduling it, if the client is closed. */
     public boolean after(long delayMillis, Runnable task) {
         return afterNanos(TimeUnit.MILLISECONDS.toNanos(delayMillis), task);
     }
 
-    /** As {@link #after}. */
+    /** Like {@link #after}, with the delay in nanoseconds. */
     public boolean afterNanos(long delayNanos, Runnable task) {
         if (closed) {
             return false;
@@ -86,33 +90,33 @@ public final class ClusterLink implements AutoCloseable {
         return true;
     }
 
-    /** Runs the task on the timer thread even if the client is closed: a caller may still wait for an outcome. */
+    /** Schedules the task on the timer thread even if the client is closed, because a caller may await its outcome. */
     void later(long delayNanos, Runnable task) {
         timing.after(delayNanos, task);
     }
 
-    /** Runs the task on the timer thread until the client is closed or the answer is run. */
+    /** Runs the task periodically on the timer thread, until the client is closed or the returned action is run. */
     public Runnable every(Duration period, Runnable task) {
         return timing.every(period.toNanos(), task);
     }
 
-    /** How long to wait before the next attempt. */
+    /** Returns the backoff delay before the next attempt. */
     public long backoffMillis(int round) {
         return Backoff.millis(round, random);
     }
 
-    /** Options of a call that ends by itself after the time. */
+    /** Returns call options with a deadline after the given time. */
     CallOptions endingAfter(Duration time) {
         return CallOptions.DEFAULT.withDeadline(Deadline.after(time.toNanos(), TimeUnit.NANOSECONDS, timing.ticker()));
     }
 
-    // --- calls
+    // --- Calls.
 
     /**
-     * Makes a call that may be repeated, at one server after another until the deadline.
+     * Sends an idempotent request, failing over from server to server until the deadline.
      *
-     * @param deadlineNanos of {@link #nanoTime}
-     * @param reply told once, after this has returned
+     * @param deadlineNanos the deadline, in the time of {@link #nanoTime}
+     * @param reply the callback, which is invoked exactly once, after this method has returned
      */
     public <Q, R> void call(
             Target target,
@@ -131,7 +135,7 @@ public final class ClusterLink implements AutoCloseable {
                 .attempt();
     }
 
-    /** As {@link #call}, with any status but OK and MULTIPLE_RESULTS as a failure. */
+    /** Like {@link #call}, but returns a future that fails for any status other than OK and MULTIPLE_RESULTS. */
     public <Q, R> CompletableFuture<R> ask(
             Target target,
             MethodDescriptor<Q, R> method,
@@ -167,16 +171,16 @@ public final class ClusterLink implements AutoCloseable {
         return result;
     }
 
-    /** What the end of a call says about the way to the server. */
+    /** Converts the gRPC status of a failed call into a failure that explains the connection problem. */
     CallFailure notReachable(HostPort server, io.grpc.Status status) {
         boolean given = settings.accessPoints().contains(server);
         return new CallFailure(
                 CallFailure.Kind.NOT_REACHABLE, 0, Explain.transport(server, status, settings.tls(), given));
     }
 
-    // --- whom to ask
+    // --- Server selection.
 
-    /** The server for the next attempt; empty if all were tried. */
+    /** Returns the server for the next attempt, or empty if all were tried. */
     Optional<HostPort> pick(Target target, Set<HostPort> tried) {
         if (target instanceof Target.Group wanted) {
             return leaders.pick(wanted.name(), tried);
@@ -190,42 +194,45 @@ public final class ClusterLink implements AutoCloseable {
         return replica.isPresent() ? replica : accessPoint;
     }
 
-    /** The group's leader, as far as this client knows. */
+    /** Returns the broker group's leader, as far as this client knows. */
     Optional<HostPort> leader(String group) {
         return leaders.leader(group);
     }
 
-    /** Tells the broker group from a later one of its name; empty if no server has told it. */
+    /** Returns the UUID that distinguishes the broker group from a later one of the same name; empty if unknown. */
     public ByteString uuid(String group) {
         return leaders.uuid(group);
     }
 
-    /** The same, as one of its replicas tells it now. Fails with a CallFailure. */
+    /** Fetches the broker group's current UUID from one of its replicas. Fails with a {@link CallFailure}. */
     public CompletableFuture<ByteString> uuidNow(String group) {
         return leaders.uuidNow(group, settings.requestTimeout());
     }
 
-    /** Whether no replica of the group can be reached, or too few for a leader; each is tried again every second. */
+    /**
+     * Returns whether too few replicas are reachable for the broker group to have a leader. Unreachable replicas are
+     * retried every second.
+     */
     public boolean isDown(String group) {
         return leaders.isDown(group);
     }
 
     /**
-     * Whether the group takes compact batches of version 2. Known a moment after its first route, and seconds after its
-     * feature level has risen; then it stays so. Costs little.
+     * Returns whether the broker group accepts compact batches of version 2. This becomes true shortly after the
+     * group's first route, or seconds after its feature level is raised, and then stays true. The check is cheap.
      */
     public boolean takesBatchVersion2(String group) {
         return leaders.batchVersion(group) >= CompactBatch.VERSION_2;
     }
 
-    /** The server is broken or silent: others are tried first, until a server says that it leads. */
+    /** Stops preferring a failed or unresponsive server, until a server reports it as the leader again. */
     void distrust(Target target, HostPort server) {
         if (target instanceof Target.Group wanted) {
             leaders.distrust(wanted.name(), server);
         }
     }
 
-    /** A server answered that it could not; perhaps because there is no leader. */
+    /** Rechecks the leader after a server returned a retryable error, which may mean that there is no leader. */
     void doubtLeader(Target target) {
         if (target instanceof Target.Group wanted) {
             leaders.doubt(wanted.name());
@@ -237,9 +244,9 @@ public final class ClusterLink implements AutoCloseable {
     }
 
     /**
-     * Asks servers one after the other until one answers; fails with the last one's reason. The time is shared among
-     * those that are left, so that a single server has all of it: a process that just began, on a busy machine, needs
-     * seconds for its first call.
+     * Tries one server after another until one describes the cluster, or fails with the last server's error. The time
+     * is divided among the remaining servers, so a single server gets all of it: on a busy machine, a process that has
+     * just started needs seconds for its first call.
      */
     public CompletableFuture<DescribeClusterResponse> describeCluster(Duration timeout) {
         return describeCluster(new HashSet<>(), nanoTime() + timeout.toNanos());
@@ -259,7 +266,10 @@ public final class ClusterLink implements AutoCloseable {
                         : CompletableFuture.failedFuture(failure));
     }
 
-    /** All broker groups. From then on calls can go to each, also to one without a topic that this client uses. */
+    /**
+     * Returns all broker groups and starts tracking them, so that requests can also go to groups that host none of this
+     * client's topics.
+     */
     CompletableFuture<List<GroupView>> meetGroups(Duration timeout) {
         return describeCluster(timeout).thenApply(cluster -> {
             leaders.meet(cluster);
@@ -267,14 +277,14 @@ public final class ClusterLink implements AutoCloseable {
         });
     }
 
-    // --- routes
+    // --- Routes.
 
-    /** The topic's route, from memory if it is known; refreshed every 30 s from then on. Fails with a CallFailure. */
+    /** Returns the topic's route, which is then cached and refreshed every 30 s. Fails with a {@link CallFailure}. */
     public CompletableFuture<Route> route(String topic, Duration timeout) {
         return routes.route(topic, timeout);
     }
 
-    /** Told on a network thread of each route that was learned or refreshed; the same object if nothing has changed. */
+    /** Adds a listener that gets every fetched route on a network thread. An unchanged route is the same object. */
     public void onRoute(Consumer<Route> listener) {
         routes.listen(listener);
     }
@@ -283,7 +293,7 @@ public final class ClusterLink implements AutoCloseable {
         routes.stopListening(listener);
     }
 
-    /** Asks again now, for instance because a server did not know a queue. */
+    /** Refreshes the topic's route now, for example because a server did not know a queue. */
     public void refresh(String topic) {
         routes.refresh(topic);
     }
@@ -296,7 +306,7 @@ public final class ClusterLink implements AutoCloseable {
         return routes.topicsIn(group);
     }
 
-    /** The route as servers tell it now. It is kept only if this client uses the topic. */
+    /** Fetches the topic's current route. The result is cached only if this client already uses the topic. */
     CompletableFuture<Route> lookUp(String topic, Duration timeout) {
         return routes.lookUp(topic, timeout);
     }
@@ -305,7 +315,7 @@ public final class ClusterLink implements AutoCloseable {
         routes.hasQueues(topic, group, count);
     }
 
-    /** Open calls fail, with CLOSED where they would have been repeated. */
+    /** Closes the connections. Calls in flight fail, with CLOSED if they would otherwise have been retried. */
     @Override
     public void close() {
         closed = true;

@@ -11,20 +11,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * One connection per server. Says at once when one breaks, and keeps trying the broken ones at a steady pace: gRPC's
- * own backoff grows to two minutes, which is two minutes of calls that take a detour.
+ * Keeps one connection per server. Reports a lost connection immediately, and reconnects at a fixed interval, because
+ * gRPC's own backoff grows to two minutes, during which requests would have to be forwarded by another replica.
  */
 final class Connections {
 
     private final Dialer dialer;
     private final Consumer<HostPort> onLost;
     private final Map<HostPort, ManagedChannel> channels = new ConcurrentHashMap<>();
-    /** Failed, and have not stood since, whatever is being tried with them. */
+    /** The servers whose connection failed and has not been ready since, even if a reconnect is in progress. */
     private final Set<HostPort> down = ConcurrentHashMap.newKeySet();
 
     private volatile boolean closed;
 
-    /** @param onLost told on a network thread when a connection that stood has broken */
+    /**
+     * Creates an empty set of connections.
+     *
+     * @param onLost called on a network thread when an established connection is lost
+     */
     Connections(Dialer dialer, Consumer<HostPort> onLost) {
         this.dialer = dialer;
         this.onLost = onLost;
@@ -35,7 +39,7 @@ final class Connections {
         return channel != null ? channel : channels.computeIfAbsent(server, this::open);
     }
 
-    /** Starts connecting, so that a replica is at hand when it is needed. */
+    /** Starts connecting in advance, so that the replica is ready when it is needed. */
     void warm(HostPort server) {
         channel(server).getState(true);
     }
@@ -45,7 +49,7 @@ final class Connections {
         return channel != null && channel.getState(false) == ConnectivityState.READY;
     }
 
-    /** Failed lately, and not standing again yet. */
+    /** Returns whether the connection failed recently and has not been reestablished. */
     boolean isBroken(HostPort server) {
         ManagedChannel channel = channels.get(server);
         return channel != null && channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE;
@@ -55,13 +59,13 @@ final class Connections {
         return down.contains(server);
     }
 
-    /** It is not tried again, unless a call needs it. */
+    /** Closes the connection and stops reconnecting, until a call needs this server again. */
     void forget(HostPort server) {
         Optional.ofNullable(channels.remove(server)).ifPresent(ManagedChannel::shutdownNow);
         down.remove(server);
     }
 
-    /** Called every second. */
+    /** Resets the reconnect backoff of failed connections. Called every second. */
     void retryBroken() {
         for (ManagedChannel channel : channels.values()) {
             ConnectivityState state = channel.getState(true);

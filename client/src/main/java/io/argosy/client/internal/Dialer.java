@@ -2,9 +2,9 @@ package io.argosy.client.internal;
 
 import io.grpc.ManagedChannel;
 
-/** Makes connections. */
+/** Creates gRPC channels to servers. */
 public interface Dialer {
 
-    /** A connection of its own to the server; it need not stand yet. */
+    /** Returns a new channel to the server, which may not be connected yet. */
     ManagedChannel dial(HostPort server);
 }

@@ -6,14 +6,16 @@ import java.net.UnknownHostException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Says in words what went wrong on the way to a server and what to do about it. */
+/** Builds error messages that explain a connection failure or status code and say how to fix it. */
 final class Explain {
 
     private Explain() {}
 
     /**
-     * @param tls whether this client speaks TLS
-     * @param given whether the application named this server; others are replicas that the cluster told of
+     * Returns the error message for a failed connection or call.
+     *
+     * @param tls whether this client uses TLS
+     * @param given whether the application configured this server, as opposed to a replica found by discovery
      */
     static String transport(HostPort server, Status status, boolean tls, boolean given) {
         for (Throwable cause = status.getCause(); cause != null; cause = next(cause)) {
@@ -59,7 +61,7 @@ final class Explain {
         };
     }
 
-    /** Whether the request cannot have left, because there was no connection. */
+    /** Returns whether the request cannot have been sent, because no connection was established. */
     static boolean neverConnected(Status status) {
         for (Throwable cause = status.getCause(); cause != null; cause = next(cause)) {
             if (cause instanceof ConnectException || cause instanceof UnknownHostException) {
@@ -69,7 +71,7 @@ final class Explain {
         return false;
     }
 
-    /** The system's words come wrapped in those of the network library, as a number or not. */
+    /** Extracts the operating system's error, which the network library reports as text or as an errno value. */
     private static String connectReason(String text) {
         if (text.contains("refused") || text.contains("-111")) {
             return "connection refused";
@@ -87,7 +89,7 @@ final class Explain {
         return cause.getCause() == cause ? null : cause.getCause();
     }
 
-    /** What to do about a code of the protocol; empty if its message says all. */
+    /** Returns advice for a RocketMQ status code, or an empty string if the server's message is sufficient. */
     static String remedy(int code) {
         return switch (code) {
             case 40402 -> "create it with 'argosy topic create <name>', or check the name";

@@ -12,17 +12,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One unary call that moves on to another server when one breaks, and comes back later when all do or when a server
- * asks for patience, until its deadline. Only for requests that may be repeated. Attempts follow each other, so fields
- * need no lock: each hand-over between threads goes through the call or the timer.
+ * A unary call that fails over to another server when a connection fails, and retries with backoff when all servers
+ * fail or one returns a retryable error, until its deadline. The request must be idempotent. The fields need no lock:
+ * attempts are sequential, and each hand-off between threads goes through the call or the timer.
  */
 final class FailoverCall<Q, R> {
 
     /**
-     * What to call.
+     * The request and its target.
      *
-     * @param what for error messages: "sending to topic t"
-     * @param status reads the status of an answer
+     * @param what the operation, for error messages, such as "sending to topic t"
+     * @param status extracts the status from a response
      */
     record Spec<Q, R>(
             Target target,
@@ -73,7 +73,7 @@ final class FailoverCall<Q, R> {
         link.later(Math.min(leftNanos, link.backoffMillis(round++) * 1_000_000), this::attempt);
     }
 
-    /** Not at once: the caller may still be inside the method that began the call. */
+    /** Reports the failure asynchronously, because the caller may still be inside the method that started the call. */
     private void fail(CallFailure failure) {
         link.later(0, () -> reply.failed(failure));
     }
@@ -116,7 +116,7 @@ final class FailoverCall<Q, R> {
             call.ask(spec.request);
         }
 
-        /** Another replica leads, and this server is silent: frozen, or cut off. */
+        /** Abandons this attempt, because the server is unresponsive and another replica has become the leader. */
         private void leave() {
             call.end(Status.CANCELLED.withDescription("another replica is the leader"));
         }
@@ -141,7 +141,9 @@ final class FailoverCall<Q, R> {
             }
         }
 
-        /** Calls of operators are refused in the words of gRPC; the server is as good as before. */
+        /**
+         * Fails the call. Admin RPCs are rejected with a gRPC status, which does not mean that the server is unhealthy.
+         */
         private void refuse(Code code, Status status) {
             fail(new CallFailure(
                     Kind.REFUSED,
@@ -167,7 +169,7 @@ final class FailoverCall<Q, R> {
 
         private void broken(Status status) {
             if (last == null || status.getCode() != Status.Code.DEADLINE_EXCEEDED) {
-                // That time ran out says less than why the time was needed.
+                // A timeout is less informative than the earlier failure that used up the time.
                 last = link.notReachable(server, status);
             }
             if (status.getCode() != Status.Code.UNIMPLEMENTED) {
@@ -178,7 +180,7 @@ final class FailoverCall<Q, R> {
                     fail(new CallFailure(Kind.REFUSED, 0, spec.what + " was rejected: " + last.getMessage()));
                 case RESOURCE_EXHAUSTED -> later();
                 default -> {
-                    // The request may have been on its way when the connection broke or time ran out.
+                    // The request may already have been sent when the connection failed or the attempt timed out.
                     if (!Explain.neverConnected(status)) {
                         mayBeDone();
                     }

@@ -17,12 +17,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Fetch stream of one consumer to one broker group. Any replica can serve it, so that what is asked is asked again
- * elsewhere when a stream breaks, is silent, or a replica lacks a message; the leader comes first, because it knows of
- * new messages first. Thread-safe; replies are told without a lock, on network threads or the timer thread.
+ * The Fetch stream from one consumer to one broker group. Any replica can serve it, so pending requests are resent to
+ * another replica when the stream fails or is unresponsive, or when a replica lacks a message. The leader is preferred,
+ * because it learns of new messages first. Thread-safe; replies run without the lock, on a network thread or the timer
+ * thread.
  *
- * <p>For maintainers. {@link #open} owns every question until its answer; a stream that begins is asked all of them.
- * While there are any, {@link #look} sees to it that there is a stream and that it is alive.
+ * <p>{@link #open} owns each request until its response arrives, and a new stream resends all of them. While requests
+ * are pending, {@link #look} ensures that there is a responsive stream.
  */
 public final class FetchLink implements AutoCloseable {
 
@@ -30,14 +31,14 @@ public final class FetchLink implements AutoCloseable {
                     BulkGrpc.getFetchMethod().getRequestMarshaller(), new IncomingMarshaller<>(FetchedAnswer::parse))
             .build();
 
-    /** Answers that may be on their way; more only once these were taken. */
+    /** The flow-control window: the number of responses that may arrive before any is processed. */
     private static final int INBOUND_MESSAGES = 4;
 
     private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-    /** A replica that lacks or garbles a message isn't asked for this long. */
+    /** How long a replica is avoided after it lacked a message or returned corrupt data. */
     private static final long AVOID_NANOS = TimeUnit.SECONDS.toNanos(10);
-    /** Refusals for want of a message, from replicas in turn, before it counts as lost. */
+    /** The number of times that replicas may report a message as missing before it counts as lost. */
     private static final int LACKING_MAX = 9;
 
     private final ClusterLink link;
@@ -48,7 +49,7 @@ public final class FetchLink implements AutoCloseable {
     // Guarded by this.
     private final Map<Long, Ask> open = new LinkedHashMap<>();
     private final Map<HostPort, Long> avoidedUntilNanos = new HashMap<>();
-    /** Without one, the next is opened at {@link #reopenNanos}. */
+    /** The current stream. If it is null, the next one is opened at {@link #reopenNanos}. */
     private @Nullable Stream stream;
 
     private long reopenNanos;
@@ -57,12 +58,12 @@ public final class FetchLink implements AutoCloseable {
     private int failures;
     private boolean closed;
 
-    /** A request that is not answered yet. */
+    /** A fetch request that awaits its response. */
     public static final class Ask {
         private final long correlation;
         private final FetchRequest request;
         private final Reply<FetchedAnswer> reply;
-        /** Replicas that said they lack the message. */
+        /** The number of times that a replica reported the message as missing. */
         private int lacking;
 
         private Ask(long correlation, FetchRequest request, Reply<FetchedAnswer> reply) {
@@ -81,10 +82,10 @@ public final class FetchLink implements AutoCloseable {
     }
 
     /**
-     * Asks until there is an answer, whatever its code, or {@link #forget}.
+     * Sends a fetch request, and resends it until a response with any code arrives or {@link #forget} is called.
      *
-     * @param request without correlation
-     * @param reply told after this has returned
+     * @param request the request, without a correlation ID
+     * @param reply the callback, which is invoked after this method has returned
      */
     public synchronized Ask ask(FetchRequest.Builder request, Reply<FetchedAnswer> reply) {
         long correlation = ++lastCorrelation;
@@ -105,12 +106,12 @@ public final class FetchLink implements AutoCloseable {
         return ask;
     }
 
-    /** Its reply is not told any more, unless it is being told right now. */
+    /** Cancels a request. Its reply is not invoked, unless that is already in progress. */
     public synchronized void forget(Ask ask) {
         open.remove(ask.correlation);
     }
 
-    /** What came from the replica that serves now was not what had been stored: another one is asked for a while. */
+    /** Switches to another replica for a while, because the current one returned corrupt data. */
     public synchronized void distrustServer() {
         if (stream != null) {
             leave(stream, true, 0);
@@ -126,9 +127,9 @@ public final class FetchLink implements AutoCloseable {
         }
     }
 
-    // --- Under the lock.
+    // --- Called with the lock held.
 
-    /** What is open is asked elsewhere. */
+    /** Closes the stream, so that the pending requests are resent on a new one. */
     private void leave(Stream left, boolean avoid, long waitNanos) {
         if (avoid) {
             avoidedUntilNanos.put(left.server, link.nanoTime() + AVOID_NANOS);
@@ -173,7 +174,7 @@ public final class FetchLink implements AutoCloseable {
         return link.pick(group, Set.of());
     }
 
-    // --- What happens.
+    // --- Events.
 
     private synchronized long look() {
         if (closed || open.isEmpty() || link.isClosed()) {
@@ -189,13 +190,13 @@ public final class FetchLink implements AutoCloseable {
         return LOOK_NANOS;
     }
 
-    /** Of those that wait for messages, one at least is answered when its time is over. */
+    /** Returns whether the stream is overdue. At least one long poll must be answered when its wait time ends. */
     private boolean isSilent(Stream current) {
         long patienceNanos = longestWaitNanos + link.settings().requestTimeout().toNanos();
         return link.nanoTime() - current.waitingNanos >= patienceNanos;
     }
 
-    /** A leader that was elected elsewhere hears of new messages first. */
+    /** Returns whether another replica is now the leader, and therefore learns of new messages first. */
     private boolean isBehind(Stream current) {
         Optional<HostPort> leader = link.leader(group.name());
         return leader.isPresent()
@@ -203,7 +204,7 @@ public final class FetchLink implements AutoCloseable {
                 && !avoided().contains(leader.get());
     }
 
-    /** The question that is answered with it; none if it was forgotten, or is asked elsewhere. */
+    /** Returns the request that the response completes, or empty if it was canceled or is resent to another replica. */
     private synchronized Optional<Ask> answered(Stream from, FetchedAnswer answer) {
         Ask ask = open.get(answer.correlation());
         if (stream != from || ask == null) {
@@ -246,12 +247,12 @@ public final class FetchLink implements AutoCloseable {
         }
     }
 
-    /** Carries questions to one replica. */
+    /** One Fetch call to one replica. */
     private final class Stream implements Call.User<FetchedAnswer> {
 
         private final HostPort server;
         private final Call<FetchRequest, FetchedAnswer> call;
-        /** Since when it owes an answer, if it owes one; guarded by the lock. */
+        /** The time since which a response has been outstanding, if one is. Guarded by the lock. */
         private long waitingNanos = link.nanoTime();
 
         Stream(HostPort server) {

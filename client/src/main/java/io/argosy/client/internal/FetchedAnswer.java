@@ -10,11 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A {@link FetchResponse} as it came: payloads stay in the one array that the network's bytes were copied to.
+ * A {@link FetchResponse} parsed without copying: the payloads are views of the array that holds the response.
  *
- * @param code of the protocol
- * @param nextOffset what to ask for next
- * @param sizeBytes of the whole answer
+ * @param code the RocketMQ status code
+ * @param nextOffset the offset to fetch next
+ * @param sizeBytes the size of the whole response
  */
 public record FetchedAnswer(
         long correlation, int code, String message, long nextOffset, List<FetchedRun> runs, int sizeBytes) {

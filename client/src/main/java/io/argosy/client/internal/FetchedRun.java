@@ -3,11 +3,11 @@ package io.argosy.client.internal;
 import java.nio.ByteBuffer;
 
 /**
- * Messages that follow each other in a queue, as they are stored.
+ * A range of consecutive messages of one queue, in their stored format.
  *
- * @param baseOffset of the first message
- * @param firstOrdinal of the first message in the payload
- * @param timestampMillis when they were stored
- * @param payload the command of the log; a view of the answer it came with
+ * @param baseOffset the queue offset of the first message
+ * @param firstOrdinal the index of the first message within the payload
+ * @param timestampMillis the time at which the messages were stored
+ * @param payload the log command that contains the messages, as a view of the response
  */
 public record FetchedRun(long baseOffset, int firstOrdinal, int count, long timestampMillis, ByteBuffer payload) {}

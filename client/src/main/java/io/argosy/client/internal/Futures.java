@@ -2,7 +2,7 @@ package io.argosy.client.internal;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Replies as futures. */
+/** Adapts a future to the {@link Reply} callback. */
 public final class Futures {
 
     private Futures() {}

@@ -3,7 +3,7 @@ package io.argosy.client.internal;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 
-/** This machine's name, asked once: the resolver may be slow. */
+/** The local host name, which is resolved only once because the resolver may be slow. */
 public final class HostName {
 
     public static final String LOCAL = find();

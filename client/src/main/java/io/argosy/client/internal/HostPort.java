@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Where a server listens.
+ * The address of a server.
  *
- * @param host a name, an IPv4 address, or an IPv6 address without brackets
+ * @param host a host name, an IPv4 address, or an IPv6 address without brackets
  */
 public record HostPort(String host, int port) {
 
@@ -21,7 +21,7 @@ public record HostPort(String host, int port) {
         }
     }
 
-    /** Reads {@code host}, {@code host:port} or {@code [v6]:port}; the port is 8081 if left out. */
+    /** Parses {@code host}, {@code host:port} or {@code [v6]:port}. The default port is 8081. */
     public static HostPort parse(String text) {
         String trimmed = text.trim();
         if (trimmed.startsWith("[")) {
@@ -40,7 +40,7 @@ public record HostPort(String host, int port) {
         return new HostPort(trimmed.substring(0, colon), port(trimmed.substring(colon + 1), trimmed));
     }
 
-    /** Reads addresses separated by commas or semicolons; at least one. */
+    /** Parses one or more addresses, separated by commas or semicolons. */
     public static List<HostPort> parseList(String text) {
         List<HostPort> found = new ArrayList<>();
         for (String part : text.split("[;,]", -1)) {

@@ -21,15 +21,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The broker groups that a client has met, with their replicas and leaders. Thread-safe.
+ * Tracks the replicas and the leader of each broker group that the client uses. Thread-safe.
  *
- * <p>When a connection breaks or a server says that it has no leader, the group's replicas are asked every 20 ms and
- * more slowly later, until one names a leader that this client does not know to be broken. Meanwhile calls go to any
- * other replica, which holds them until there is a leader. If a server is silent for long, the other replicas are asked
- * whether it still leads ({@link SilenceWatch}). In calm times the group is asked every 5 s, so that a leader that
- * moved without a broken connection is found too, and so are replicas that came and went.
+ * <p>When a connection is lost or a server reports no leader, the client polls the group's replicas, starting at 20 ms
+ * intervals and backing off, until one names a leader whose connection is not known to be broken. Meanwhile, requests
+ * go to any other replica, which holds them until there is a leader. If a server is unresponsive, the other replicas
+ * are asked whether it is still the leader ({@link SilenceWatch}). In addition, each group is polled every 5 s, to
+ * detect membership changes and leader changes that break no connection.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete at the end of a chain takes both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
 final class Leaders implements SilenceWatch.Doubts {
 
     private static final Logger log = LoggerFactory.getLogger(Leaders.class);
@@ -43,15 +43,14 @@ final class Leaders implements SilenceWatch.Doubts {
     private final ClientIdentity identity;
     private final Map<String, ReplicaGroup> groups = new ConcurrentHashMap<>();
     private final Set<String> searching = ConcurrentHashMap.newKeySet();
-    /** Groups with a question of {@link #doubt} under way: one answer serves all calls that were refused. */
+    /** The broker groups with a {@link #doubt} lookup in flight. One lookup serves all rejected requests. */
     private final Set<String> doubted = ConcurrentHashMap.newKeySet();
 
-    /** Groups that are down, and that the last server which answered does not know. */
+    /** The broker groups that are down and unknown to the last server that responded. */
     private final Set<String> missed = ConcurrentHashMap.newKeySet();
 
     private final SilenceWatch silence;
 
-    /** @param identity of the client that asks */
     Leaders(ClusterLink link, ClientIdentity identity) {
         this.link = link;
         this.identity = identity;
@@ -63,12 +62,12 @@ final class Leaders implements SilenceWatch.Doubts {
         return groups.computeIfAbsent(name, ReplicaGroup::new);
     }
 
-    /** The server for the next attempt; empty if all were tried. */
+    /** Returns the server for the next attempt, or empty if all were tried. */
     Optional<HostPort> pick(String group, Set<HostPort> tried) {
         return group(group).pick(tried, link.connections());
     }
 
-    /** The group's leader, as far as this client knows. */
+    /** Returns the broker group's leader, as far as this client knows. */
     Optional<HostPort> leader(String group) {
         return group(group).leader();
     }
@@ -79,7 +78,7 @@ final class Leaders implements SilenceWatch.Doubts {
         return known;
     }
 
-    /** Whether none of its replicas can be reached, or too few to elect a leader. */
+    /** Returns whether no replica of the broker group is reachable, or too few to elect a leader. */
     boolean isDown(String name) {
         ReplicaGroup group = group(name);
         List<HostPort> replicas = group.replicas();
@@ -87,7 +86,7 @@ final class Leaders implements SilenceWatch.Doubts {
         return group.isSilent() || down == replicas.size() || group.lacksMajority(down);
     }
 
-    /** Tells a group from a later one of its name; empty if no server has told it. */
+    /** Returns the UUID that distinguishes the broker group from a later one of the same name; empty if unknown. */
     ByteString uuid(String name) {
         return group(name).uuid();
     }
@@ -107,16 +106,16 @@ final class Leaders implements SilenceWatch.Doubts {
         return silence;
     }
 
-    // --- doubts
+    // --- Signs of a leader change.
 
-    /** The server is broken or silent: others are tried first, until a server says that it leads. */
+    /** Stops preferring a failed or unresponsive server, until a server reports it as the leader again. */
     void distrust(String name, HostPort server) {
         ReplicaGroup group = group(name);
         group.distrust(server);
         search(group);
     }
 
-    /** A server answered that it could not; perhaps because there is no leader. */
+    /** Rechecks the leader after a server returned a retryable error, which may mean that there is no leader. */
     void doubt(String name) {
         if (doubted.add(name)) {
             ask(group(name), 0, false);
@@ -139,7 +138,10 @@ final class Leaders implements SilenceWatch.Doubts {
         return leader.isPresent() && !leader.get().equals(server);
     }
 
-    /** A silent server that does not lead passes calls on, and others know no better: it is left alone. */
+    /**
+     * Asks another replica for the leader. An unresponsive follower is kept, because it may only be waiting for a
+     * forwarded request, as any other replica would.
+     */
     @Override
     public void askOthers(String name, HostPort silent) {
         group(name)
@@ -147,7 +149,7 @@ final class Leaders implements SilenceWatch.Doubts {
                 .ifPresent(other -> describe(other, DESCRIBE_TIMEOUT).thenAccept(this::learn));
     }
 
-    // --- answers
+    // --- Leader lookups.
 
     private void search(ReplicaGroup group) {
         if (group.leader().isEmpty() && searching.add(group.name())) {
@@ -155,7 +157,11 @@ final class Leaders implements SilenceWatch.Doubts {
         }
     }
 
-    /** @param search whether to go on until there is a leader */
+    /**
+     * Asks one server for the broker group's leader.
+     *
+     * @param search whether to keep polling until there is a leader
+     */
     private void ask(ReplicaGroup group, int round, boolean search) {
         Optional<HostPort> known =
                 group.replicas().isEmpty() ? Optional.empty() : group.pick(new HashSet<>(), link.connections());
@@ -163,7 +169,7 @@ final class Leaders implements SilenceWatch.Doubts {
             (search ? searching : doubted).remove(group.name());
             return;
         }
-        // If all that this client knows are gone, the group may have moved to others.
+        // If all known replicas are unreachable, the broker group may have moved to other addresses.
         HostPort server = link.connections().isBroken(known.get())
                 ? link.pick(Target.ANYONE, Set.of()).orElse(known.get())
                 : known.get();
@@ -200,7 +206,7 @@ final class Leaders implements SilenceWatch.Doubts {
         learn(cluster);
     }
 
-    /** Only its own replicas know for sure that a group has no leader. */
+    /** Applies a lookup's response. Only a broker group's own replicas know for certain that it has no leader. */
     private void learn(DescribeClusterResponse cluster, ReplicaGroup asked, HostPort server) {
         learn(cluster);
         if (asked.replicas().contains(server)) {
@@ -233,7 +239,10 @@ final class Leaders implements SilenceWatch.Doubts {
         }
     }
 
-    /** It may have left the cluster. Then routes say so, and it is looked for no longer, until a route has it again. */
+    /**
+     * Handles a broker group that may have left the cluster. Once no route contains it, the client stops polling it,
+     * until it appears in a route again.
+     */
     private void miss(ReplicaGroup group) {
         List<String> topics = link.topicsIn(group.name());
         if (topics.isEmpty()) {
@@ -258,7 +267,7 @@ final class Leaders implements SilenceWatch.Doubts {
         }
     }
 
-    /** What the server knows of the cluster. */
+    /** Requests the cluster description from one server. */
     CompletableFuture<DescribeClusterResponse> describe(HostPort server, Duration timeout) {
         CompletableFuture<DescribeClusterResponse> result = new CompletableFuture<>();
         new Call<>(

@@ -7,19 +7,20 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The dead letters that were there at the beginning and have not gone back, in the order of where they came from: so
- * message groups keep theirs. Letters that fail again meanwhile are new ones, and are left out.
+ * Iterates over the dead-letter messages that existed at the start and have not been redriven. They are sorted by their
+ * original queue and offset, which preserves the order of message groups. Messages that are dead-lettered again in the
+ * meantime are left out.
  */
 public final class LettersLeft {
 
-    /** So many are put in order at a time; the next ones follow. */
+    /** The number of messages that are sorted at a time. */
     public static final int IN_ORDER_MAX = 200_000;
 
     private static final Comparator<DeadLetter> BY_ORIGIN = Comparator.comparing(DeadLetter::getOriginTopic)
             .thenComparing(DeadLetter::getOriginQueue)
             .thenComparing(DeadLetter::getOriginOffset);
 
-    /** Some letters of a queue. */
+    /** Fetches one page of a dead-letter queue. */
     @FunctionalInterface
     public interface Pages {
         ListDeadLettersResponse page(int queueId, long from);
@@ -38,12 +39,12 @@ public final class LettersLeft {
         this.ends = page.getEndOffsetsList();
     }
 
-    /** The group never had a dead letter: its name may be mistyped. */
+    /** Returns whether the consumer group has never had a dead-letter message, which suggests a mistyped name. */
     public boolean isUnknown() {
         return ends.isEmpty();
     }
 
-    /** Empty if there are no more. */
+    /** Returns the next sorted messages, or an empty list at the end. */
     public List<DeadLetter> next() {
         List<DeadLetter> letters = new ArrayList<>();
         while (queueId < ends.size() && letters.size() < inOrderMax) {

@@ -18,25 +18,29 @@ import java.security.GeneralSecurityException;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** Connections over TCP, encrypted if the settings say so. */
+/** Creates gRPC channels over TCP, with TLS if the settings enable it. */
 final class NettyDialer implements Dialer {
 
     private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
-    /** The shortest that Argosy's servers permit. */
+    /** The shortest keep-alive interval that Argosy's servers permit. */
     private static final long KEEP_ALIVE_SECONDS = 10;
 
     private static final long KEEP_ALIVE_TIMEOUT_SECONDS = 3;
-    /** Room for a full batch of the largest messages. */
+    /** The inbound message limit, which fits a full batch of maximum-size messages. */
     private static final int INBOUND_BYTES_MAX = 256 << 20;
 
     private static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
 
-    /** Brokers give larger receive answers to clients that call themselves so than the protocol's usual 32 messages. */
+    /** The user agent by which brokers recognize clients that accept more than the usual 32 messages per response. */
     private static final String USER_AGENT = "argosy-client/" + ClientIdentity.VERSION;
 
     private final Optional<SslContext> tls;
 
-    /** @throws IllegalArgumentException if the trusted certificates cannot be used */
+    /**
+     * Loads the TLS configuration.
+     *
+     * @throws IllegalArgumentException if the certificates or the key cannot be used
+     */
     NettyDialer(ClientSettings settings) {
         this.tls = settings.tls() ? Optional.of(context(settings)) : Optional.empty();
     }

@@ -9,19 +9,24 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * What one broker group is asked for when settings change in several. The newest settings win among them. So all get
- * the same time of change, and one that has missed earlier changes gets those too: else it would undo them.
+ * Builds the request for one broker group when settings change in several. Between broker groups, the newest settings
+ * win. All groups therefore get the same change timestamp, and a group that missed earlier changes gets those too,
+ * because it would otherwise revert them.
  */
 public final class NewestSettings {
 
     private NewestSettings() {}
 
-    /** Of the places of a topic, at least one: that with the settings which all will have. */
+    /** Returns the topic's copy with the newest settings, which all broker groups will adopt. Needs at least one. */
     public static TopicInfo among(Collection<TopicInfo> places) {
         return Collections.max(places, Comparator.comparingLong(TopicInfo::getChangedMillis));
     }
 
-    /** @param all places of the topic, with this one */
+    /**
+     * Builds one broker group's request to alter a topic.
+     *
+     * @param all the topic in every broker group that hosts it, including this one
+     */
     public static AlterTopicRequest.Builder ofTopic(
             AlterTopicRequest change, TopicInfo here, Collection<TopicInfo> all, long nowMillis) {
         TopicInfo newest = among(all);
@@ -35,9 +40,9 @@ public final class NewestSettings {
     }
 
     /**
-     * It creates the consumer group where there is none.
+     * Builds one broker group's request to configure a consumer group, creating it there if necessary.
      *
-     * @param all the group's own settings in each broker group that has it
+     * @param all the consumer group's explicit settings in each broker group that has it
      */
     public static ConfigureGroupRequest ofGroup(
             ConfigureGroupRequest change,
@@ -50,7 +55,7 @@ public final class NewestSettings {
         boolean missed = here.map(own -> own.getChangedMillis() < newest.getChangedMillis())
                 .orElse(true);
         ConfigureGroupRequest.Builder request = missed ? newest.toBuilder() : ConfigureGroupRequest.newBuilder();
-        // Merging would append these, and keep a reason where the change has none.
+        // mergeFrom would append the delays, and keep an old pause reason if the change has none.
         if (change.hasDelays()) {
             request.clearDelays();
         }

@@ -12,8 +12,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loaded only where OpenTelemetry is there. It asks for no global object: that would keep a program from setting its
- * own later.
+ * Propagates trace context with OpenTelemetry, and is loaded only if that is on the class path. It never reads the
+ * global OpenTelemetry instance, because that would prevent the application from setting its own later.
  */
 final class OpenTelemetryTraces implements Traces {
 
@@ -21,7 +21,7 @@ final class OpenTelemetryTraces implements Traces {
 
     private static final TextMapGetter<Map<String, String>> PROPERTIES = new TextMapGetter<>() {
         @Override
-        @SuppressWarnings("deprecation") // Programs with older versions need it.
+        @SuppressWarnings("deprecation") // Older OpenTelemetry versions require this method.
         public Iterable<String> keys(Map<String, String> properties) {
             return properties.keySet();
         }

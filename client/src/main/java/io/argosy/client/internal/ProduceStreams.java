@@ -24,19 +24,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings one producer's batches to the leaders of their groups: one stream per server, opened with its first batch. A
- * batch goes to one server at a time and moves on when that one breaks, is silent or says that another leads,
- * unchanged, so that it is stored once; until its deadline. Thread-safe.
+ * Delivers one producer's batches to the broker group leaders, over one lazily opened stream per server. A batch is in
+ * flight to one server at a time. If that server fails, is unresponsive or names another leader, the batch is resent
+ * unchanged, so that it is deduplicated, until its deadline. Thread-safe.
  *
- * <p>For maintainers. {@link #open} owns every batch from {@link #send} until its outcome: streams only carry them, and
- * nothing else refers to them. A batch that is on no stream waits there for its next attempt, so taking it off a
- * stream, for whatever reason, is all that it takes to have it sent again; and {@link #look} sees all of them, wherever
- * they are. All is decided under the lock, which is free to call {@link Call}s: those tell nothing inside. Outcomes are
- * told without it.
+ * <p>{@link #open} owns each batch from {@link #send} until its outcome; streams only carry batches. A batch that is on
+ * no stream waits in that set for its next attempt, so detaching it from a stream is enough to have it resent, and
+ * {@link #look} sees every batch. All decisions are made under the lock. It is safe to use a {@link Call} there,
+ * because its methods run no callbacks. Outcomes are reported outside the lock.
  */
 public final class ProduceStreams implements AutoCloseable {
 
-    /** How often batches under way are looked at; nothing runs while there are none. */
+    /** The interval at which batches in flight are checked. No timer runs while there are none. */
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final ClusterLink link;
@@ -54,15 +53,16 @@ public final class ProduceStreams implements AutoCloseable {
         this.sweep = new Sweep(link, this::look);
     }
 
-    /**
-     * Takes the one outcome of a batch, on a network thread or the timer thread, never inside a method of this class.
-     */
+    /** Receives a batch's single outcome, on a network thread or the timer thread, never inside a caller's call. */
     public interface Outcome {
 
         /**
-         * @param baseOffset of the first message, or its ticket if it waits; -1 if it is not known any more
-         * @param topicId in the broker group, for messages that wait
-         * @param untouched the first attempt succeeded: the batch's arrays are not read any more
+         * Called when the batch is stored.
+         *
+         * @param baseOffset the offset of the first message, or its ticket if it is delayed or transactional; -1 if it
+         *     is no longer known
+         * @param topicId the topic's ID in the broker group, for delayed and transactional messages
+         * @param untouched whether the first attempt succeeded, so that no stream still reads the batch's arrays
          */
         void stored(long baseOffset, int topicId, boolean untouched);
 
@@ -74,24 +74,24 @@ public final class ProduceStreams implements AutoCloseable {
 
         void failed(CallFailure failure);
 
-        /** Asked now and then, under the lock of the streams: if so, the batch fails as if its time were over. */
+        /** Returns whether the batch should fail as if it had timed out. Polled periodically with the lock held. */
         default boolean givesUp() {
             return false;
         }
     }
 
     /**
-     * A batch that is to be sent.
+     * A batch to send.
      *
-     * @param batch called once, inside {@link #send}; if that fails, so does the batch
-     * @param deadlineNanos of {@link ClusterLink#nanoTime}
+     * @param batch seals the batch; called once, inside {@link #send}, and the batch fails if it throws
+     * @param deadlineNanos the deadline, in the time of {@link ClusterLink#nanoTime}
      */
     public record Parcel(Queue queue, Supplier<Sealed> batch, long deadlineNanos, Outcome outcome) {}
 
     /**
-     * Sends batches in one request; what must be repeated is repeated alone.
+     * Sends batches in one request. Each batch that needs a retry is resent on its own.
      *
-     * @param together 1 to {@link BatchIn#BATCHES_MAX}, for queues of one topic in one group
+     * @param together 1 to {@link BatchIn#BATCHES_MAX} batches for queues of one topic in one broker group
      */
     public void send(List<Parcel> together) {
         long now = link.nanoTime();
@@ -100,7 +100,7 @@ public final class ProduceStreams implements AutoCloseable {
             try {
                 deliveries.add(new Delivery(parcel, parcel.batch.get(), now));
             } catch (RuntimeException | LinkageError e) {
-                // Compression may need a library that this machine lacks.
+                // Compression may need a library that is not on the class path.
                 CallFailure failure = new CallFailure(
                         Kind.REFUSED,
                         0,
@@ -121,7 +121,7 @@ public final class ProduceStreams implements AutoCloseable {
         sweep.within(link.isClosed() ? 0 : LOOK_NANOS);
     }
 
-    /** No more batches come; what is under way is still answered. */
+    /** Closes the streams once the batches in flight have their outcomes. */
     @Override
     public synchronized void close() {
         closed = true;
@@ -134,7 +134,7 @@ public final class ProduceStreams implements AutoCloseable {
         }
     }
 
-    /** A batch without an outcome. Guarded by the streams' lock. */
+    /** A batch that has no outcome yet. Guarded by the lock of the enclosing class. */
     private static final class Delivery {
         private final Parcel parcel;
         private final Sealed batch;
@@ -145,10 +145,10 @@ public final class ProduceStreams implements AutoCloseable {
         private boolean maybeDone;
         private @Nullable CallFailure last;
 
-        /** What carries it; without one, it waits until {@link #dueNanos}. */
+        /** The stream that carries the batch. If it is null, the batch waits until {@link #dueNanos}. */
         private @Nullable Stream stream;
 
-        /** Its number there. */
+        /** The batch's correlation ID on its stream. */
         private long correlation;
 
         private long sentNanos;
@@ -180,9 +180,9 @@ public final class ProduceStreams implements AutoCloseable {
         }
     }
 
-    // --- Under the lock.
+    // --- Called with the lock held.
 
-    /** Gives batches that wait, all for one group, to a server; they go on waiting if all servers were tried. */
+    /** Sends waiting batches of one broker group to a server, or backs off if all servers were tried. */
     private void dispatch(List<Delivery> together) {
         Delivery first = together.get(0);
         Optional<HostPort> server = link.pick(first.target, first.tried);
@@ -216,15 +216,15 @@ public final class ProduceStreams implements AutoCloseable {
         return delivery.parcel.outcome;
     }
 
-    /** Tells it soon, on the timer thread. */
+    /** Removes the batch, and reports its failure asynchronously on the timer thread. */
     private void fail(Delivery delivery, CallFailure failure) {
         Outcome outcome = settle(delivery);
         link.later(0, () -> outcome.failed(failure));
     }
 
-    // --- What happens.
+    // --- Events.
 
-    /** Fails what is over time, sends what is due, and leaves servers that took too long for one batch. */
+    /** Fails expired batches, resends those that are due, and closes streams whose server is unresponsive. */
     private synchronized long look() {
         long now = link.nanoTime();
         long patienceNanos = link.settings().requestTimeout().toNanos();
@@ -252,9 +252,9 @@ public final class ProduceStreams implements AutoCloseable {
     }
 
     /**
-     * One answer to one batch, under the lock; what is returned tells its outcome, if it has one now.
+     * Handles the result of one batch, with the lock held. Returns the action that reports the outcome, if it is final.
      *
-     * @param stored gets the batch's outcome if the batch is stored
+     * @param stored the list to which the batch's callback is added if the batch is stored
      */
     private Optional<Runnable> answered(Stream stream, ProduceOutcome answer, List<Outcome> stored) {
         Delivery delivery = stream.underWay.get(answer.getCorrelation());
@@ -263,7 +263,7 @@ public final class ProduceStreams implements AutoCloseable {
         }
         stream.heard();
         if (delivery == null) {
-            return Optional.empty(); // It was over time.
+            return Optional.empty(); // The batch has already timed out.
         }
         if (answer.getCode() == Code.OK_VALUE) {
             boolean untouched = delivery.attempts == 1;
@@ -325,16 +325,14 @@ public final class ProduceStreams implements AutoCloseable {
         }
     }
 
-    /**
-     * One stream to one server. It stands in {@link #streams} until it has ended; its fields are guarded by the lock.
-     */
+    /** The stream to one server. It stays in {@link #streams} until it ends. Its fields are guarded by the lock. */
     private final class Stream implements Call.User<ProduceResponse> {
         private final HostPort server;
         private final Call<BatchOut, ProduceResponse> call;
         private final Map<Long, Delivery> underWay = new LinkedHashMap<>();
         private long correlations;
 
-        /** There while the server owes an answer; also for batches that were over time meanwhile. */
+        /** Present while a response is outstanding, even for batches that have timed out in the meantime. */
         private Optional<SilenceWatch.Open> owed = Optional.empty();
 
         private long owedSinceNanos;
@@ -384,13 +382,13 @@ public final class ProduceStreams implements AutoCloseable {
             owed = Optional.empty();
         }
 
-        /** Whether it took too long for any batch, or for all of several that took less each. */
+        /** Returns whether one batch has exceeded the timeout, or the server has sent no response for that long. */
         boolean isSilent(long now, long patienceNanos) {
             return (owed.isPresent() && now - owedSinceNanos >= patienceNanos)
                     || underWay.values().stream().anyMatch(delivery -> now - delivery.sentNanos >= patienceNanos);
         }
 
-        /** Another replica leads, and this server is silent: frozen, or cut off. */
+        /** Abandons the stream, because the server is unresponsive and another replica has become the leader. */
         private void leave() {
             call.end(Status.CANCELLED.withDescription("another replica is the leader"));
         }
@@ -407,7 +405,8 @@ public final class ProduceStreams implements AutoCloseable {
                     }
                 }
             } finally {
-                // Also after a malformed outcome: no other code knows the batches that were settled before it.
+                // Report even after a malformed outcome, because no other code knows the batches that were settled
+                // before it.
                 reports.forEach(Runnable::run);
                 stored.forEach(Outcome::responseEnded);
             }

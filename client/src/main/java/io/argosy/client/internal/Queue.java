@@ -5,13 +5,13 @@ import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.Resource;
 
 /**
- * One queue of a topic as the route tells it.
+ * One queue of a topic, as listed in the topic's route.
  *
- * @param group the broker group that holds it
+ * @param group the broker group that hosts the queue
  */
 public record Queue(String topic, String group, int queueId, boolean readable, boolean writable) {
 
-    /** As requests name it; servers look at topic, group and id only. */
+    /** Returns the queue in its request form. Servers read only the topic, the broker group and the queue ID. */
     public MessageQueue toProto(String namespace) {
         return MessageQueue.newBuilder()
                 .setTopic(resource(namespace, topic))
@@ -20,7 +20,7 @@ public record Queue(String topic, String group, int queueId, boolean readable, b
                 .build();
     }
 
-    /** A named thing of the protocol. */
+    /** Returns the protocol's reference to a topic or consumer group. */
     public static Resource resource(String namespace, String name) {
         return Resource.newBuilder()
                 .setResourceNamespace(namespace)

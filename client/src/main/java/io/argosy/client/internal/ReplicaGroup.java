@@ -11,18 +11,21 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicas of one broker group and which of them leads, as far as this client knows. Any replica takes any call and
- * passes it on; knowing the leader saves a hop. Guarded by its own monitor where two fields must agree.
+ * The client's view of one broker group's replicas and leader. Any replica accepts any request and forwards it, so
+ * knowing the leader only saves a hop. Fields that must be consistent are guarded by this object's monitor.
  */
 final class ReplicaGroup {
 
     /**
-     * Each has half a second. After a power cut connections seem to stand for much longer. With fewer, a group that has
-     * just started on a busy machine is taken for dead, and what it stores is stored in another one too.
+     * The number of unanswered leader lookups, at 500 ms each, after which the group counts as down. After a power
+     * failure, connections appear open for much longer. With a lower limit, a group that has just started on a busy
+     * machine would count as down, and its messages would be duplicated in another group.
      */
     private static final int UNANSWERED_MAX = 10;
 
-    /** No election takes so long. Replicas that have lost their power refuse no connection. */
+    /**
+     * An upper bound on the duration of an election. It is needed because replicas without power refuse no connection.
+     */
     private static final long ELECTION_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
     private final String name;
@@ -31,7 +34,7 @@ final class ReplicaGroup {
     private volatile List<HostPort> replicas = List.of();
     private volatile @Nullable HostPort leader;
 
-    /** For how long its own replicas have named no leader; negative while they name one. */
+    /** How long the group's own replicas have reported no leader, or a negative value while they report one. */
     private volatile long leaderlessNanos = -1;
 
     private long leaderlessSinceNanos;
@@ -51,7 +54,7 @@ final class ReplicaGroup {
         return replicas;
     }
 
-    /** The newest version of compact batches that one of its replicas has named; 0 before that. */
+    /** Returns the highest compact batch version that a replica has reported, or 0 before the first report. */
     int batchVersion() {
         return batchVersion;
     }
@@ -61,15 +64,15 @@ final class ReplicaGroup {
     }
 
     /**
-     * One of its replicas was asked which one leads.
+     * Records the result of a leader lookup on one of the replicas.
      *
-     * @param silent it has neither answered nor refused the connection
+     * @param silent whether the replica neither responded nor refused the connection
      */
     void asked(boolean silent) {
         unanswered.updateAndGet(before -> silent ? Math.min(before + 1, UNANSWERED_MAX) : 0);
     }
 
-    /** One of its replicas has said whether there is a leader. */
+    /** Records whether a replica of this group reported a leader. */
     synchronized void told(boolean hasLeader, long nowNanos) {
         if (leaderlessNanos < 0) {
             leaderlessSinceNanos = nowNanos;
@@ -78,20 +81,20 @@ final class ReplicaGroup {
     }
 
     /**
-     * Whether it has no leader and will elect none soon.
+     * Returns whether the group has no leader and is unlikely to elect one soon.
      *
-     * @param down so many of its replicas refuse connections
+     * @param down the number of replicas that refuse connections
      */
     boolean lacksMajority(long down) {
         return leaderlessNanos >= (2 * down >= replicas.size() ? 0 : ELECTION_NANOS_MAX);
     }
 
-    /** Empty until a server has told it. */
+    /** Returns the group's UUID, which is empty until a server has reported it. */
     synchronized ByteString uuid() {
         return groupUuid;
     }
 
-    /** Whether no replica has answered for seconds. */
+    /** Returns whether no replica has responded for several seconds. */
     boolean isSilent() {
         return unanswered.get() == UNANSWERED_MAX;
     }
@@ -101,10 +104,10 @@ final class ReplicaGroup {
     }
 
     /**
-     * Takes what a server says about leadership. A lower term of the same group is old news: it comes from a replica
-     * that was cut off, or removed.
+     * Applies a server's view of the leadership. A lower term of the same group is ignored, because it comes from a
+     * partitioned or removed replica.
      *
-     * @return whether it is news
+     * @return false if the view was stale
      */
     synchronized boolean learn(GroupView view, Connections connections) {
         boolean sameGroup = view.getGroupUuid().equals(groupUuid);
@@ -119,21 +122,21 @@ final class ReplicaGroup {
             if (replica.getReplicaId() == view.getLeaderId()
                     && !replica.getClientAddress().isEmpty()) {
                 HostPort address = HostPort.parse(replica.getClientAddress());
-                // For a moment after a crash, the others still name the replica that this client saw breaking.
+                // Shortly after a crash, the other replicas still name the leader whose connection this client lost.
                 leader = connections.isBroken(address) ? null : address;
             }
         }
         return true;
     }
 
-    /** The server broke or went silent: it is no longer the first choice, until a server says that it leads. */
+    /** Stops treating a failed or unresponsive server as the leader, until a server reports it as the leader again. */
     synchronized void distrust(HostPort server) {
         if (server.equals(leader)) {
             leader = null;
         }
     }
 
-    /** The leader, else one that is connected, else one that may connect, else any; none if all were tried. */
+    /** Picks an untried server, preferring the leader, then connected servers, then those not known to be broken. */
     Optional<HostPort> pick(Set<HostPort> tried, Connections connections) {
         HostPort known = leader;
         if (known != null && !tried.contains(known) && !connections.isBroken(known)) {
@@ -142,7 +145,7 @@ final class ReplicaGroup {
         return pick(replicas, rotor, tried, connections);
     }
 
-    /** As {@link #pick}, without preferring the leader. */
+    /** Like {@link #pick}, but does not prefer the leader. */
     Optional<HostPort> anyBut(Set<HostPort> others, Connections connections) {
         return pick(replicas, rotor, others, connections);
     }

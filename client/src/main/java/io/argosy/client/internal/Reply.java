@@ -1,16 +1,16 @@
 package io.argosy.client.internal;
 
-/** Takes the one outcome of a call, on a network thread or the timer thread; must not block. */
+/** Receives the single outcome of a call, on a network thread or the timer thread. It must not block. */
 public interface Reply<R> {
 
     void answered(R answer);
 
     void failed(CallFailure failure);
 
-    /** An attempt has ended without a known outcome: a later refusal says nothing of it. */
+    /** Called when an attempt ends with an unknown outcome. A later rejection does not prove that it had no effect. */
     default void mayBeDone() {}
 
-    /** Asked before each attempt: if so, the call fails as if its time were over. */
+    /** Returns whether the call should fail as if it had timed out. Checked before each attempt. */
     default boolean givesUp() {
         return false;
     }

@@ -3,9 +3,9 @@ package io.argosy.client.internal;
 import java.util.List;
 
 /**
- * Where a topic's queues are, in the cluster's fixed order.
+ * The route of a topic: its queues, in the cluster's fixed order.
  *
- * @param groups names of the broker groups that hold queues of it
+ * @param groups the names of the broker groups that host the topic's queues
  */
 public record Route(String topic, List<Queue> queues, List<String> groups) {
 

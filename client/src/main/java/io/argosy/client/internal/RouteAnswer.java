@@ -15,8 +15,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * An answer to QueryRoute as it came. It names every queue, up to 65,536 of them, and most say what the one before
- * said: those need not be read, which would keep a network thread busy for 50 ms and more.
+ * An unparsed QueryRoute response. It lists up to 65,536 queues, and parsing them can block a network thread for 50 ms
+ * or more. Most responses equal the previous one, so the bytes are compared first.
  */
 final class RouteAnswer {
 

@@ -18,15 +18,15 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Where topics live: asked once, then refreshed every 30 s, and when a topic has new queues. Thread-safe. */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete at the end of a chain takes both outcomes.
+/** Caches topic routes, and refreshes them every 30 s and whenever a topic gains queues. Thread-safe. */
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
 final class Routes {
 
     private static final Logger log = LoggerFactory.getLogger(Routes.class);
 
     private static final Duration REFRESH = Duration.ofSeconds(30);
 
-    /** Name servers hear of new queues a moment after producers do. */
+    /** The minimum interval between refreshes for new queues, of which name servers learn shortly after producers. */
     private static final long AGAIN_NANOS = Duration.ofMillis(200).toNanos();
 
     private final ClusterLink link;
@@ -37,7 +37,7 @@ final class Routes {
     private final Map<Told, Count> told = new ConcurrentHashMap<>();
     private final List<Consumer<Route>> listeners = new CopyOnWriteArrayList<>();
 
-    /** A topic's route with the answer that it was read from. */
+    /** A topic's route, with the response from which it was parsed. */
     private record Learned(RouteAnswer answer, Route route) {
 
         int queues(String group) {
@@ -47,12 +47,16 @@ final class Routes {
         }
     }
 
-    /** What a broker group told of a topic. */
+    /** The topic and broker group of a reported queue count. */
     private record Told(String topic, String group) {}
 
     private record Count(int queues, long askedNanos) {}
 
-    /** @param onReplicas told which addresses a broker group has */
+    /**
+     * Creates an empty cache.
+     *
+     * @param onReplicas called with the replica addresses of each broker group in a new route
+     */
     Routes(ClusterLink link, ClientIdentity identity, BiConsumer<String, List<HostPort>> onReplicas) {
         this.link = link;
         this.identity = identity;
@@ -78,7 +82,7 @@ final class Routes {
         return asked;
     }
 
-    /** Asks again while time is left: the question that failed may have been another caller's, with less time. */
+    /** Retries while time remains, because the failed lookup may have been another caller's, with a shorter timeout. */
     private CompletableFuture<Route> again(String topic, long deadlineNanos, Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         long leftNanos = deadlineNanos - link.nanoTime();
@@ -115,8 +119,7 @@ final class Routes {
     }
 
     /**
-     * A broker group has told how many queues it has of the topic: if that is news, the route is asked for. Costs
-     * little.
+     * Refreshes the route if the queue count that a broker group reported differs from it. Cheap if nothing changed.
      */
     void hasQueues(String topic, String group, int count) {
         Told key = new Told(topic, group);
@@ -129,13 +132,13 @@ final class Routes {
         if (known == null || known.queues(group) == count) {
             told.put(key, new Count(count, now));
         } else if (before == null || now - before.askedNanos >= AGAIN_NANOS) {
-            // Until the route tells the same, it stays news.
+            // Record the route's count, so that refreshes continue until the route matches the reported count.
             told.put(key, new Count(known.queues(group), now));
             refresh(topic);
         }
     }
 
-    /** Those whose newest route has the broker group. */
+    /** Returns the topics whose latest route contains the broker group. */
     List<String> topicsIn(String group) {
         return learned.values().stream()
                 .map(Learned::route)
@@ -187,7 +190,7 @@ final class Routes {
         Map<String, List<HostPort>> replicas = new LinkedHashMap<>();
         for (MessageQueue queue : answer) {
             if (queue.getBroker().getId() != 0) {
-                continue; // Only id 0 takes sends; others would be read-only copies in the original design.
+                continue; // Only broker ID 0 accepts sends. In RocketMQ, other IDs are read-only replicas.
             }
             String name = queue.getBroker().getName();
             Permission permission = queue.getPermission();

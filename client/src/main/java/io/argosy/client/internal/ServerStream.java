@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * One attempt of a call that is answered by several messages, collected before they are handed on: receive and pull.
- * Not repeated here, because the caller asks again anyway.
+ * One attempt of a server-streaming call, such as receive or pull. It collects all responses before it reports them. It
+ * does not retry, because the caller sends its next request anyway.
  */
 public final class ServerStream<Q, R> implements Call.User<R> {
 
@@ -37,7 +37,11 @@ public final class ServerStream<Q, R> implements Call.User<R> {
         this.watched = link.silence().beganToWait(target.name(), server, this::leave);
     }
 
-    /** @param reply told once, after this has returned; also when cancelled */
+    /**
+     * Starts the call. Returns empty, and fails the reply, if no server is available.
+     *
+     * @param reply the callback, which is invoked exactly once after this method has returned, even on cancellation
+     */
     public static <Q, R> Optional<ServerStream<Q, R>> start(
             ClusterLink link,
             String group,
@@ -63,12 +67,12 @@ public final class ServerStream<Q, R> implements Call.User<R> {
         return Optional.of(stream);
     }
 
-    /** Ends it; the reply fails unless it was given already. */
+    /** Cancels the call. The reply fails, unless it has already been completed. */
     public void cancel() {
         call.end(NOT_WANTED);
     }
 
-    /** Another replica leads, and this server is silent: frozen, or cut off. */
+    /** Abandons the call, because the server is unresponsive and another replica has become the leader. */
     private void leave() {
         call.end(Status.CANCELLED.withDescription("another replica is the leader"));
     }

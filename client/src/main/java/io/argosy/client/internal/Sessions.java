@@ -37,11 +37,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What one producer or consumer tells each broker group it works with: its settings on a telemetry stream that is
- * re-opened when it breaks, heartbeats every 10 s, and its end. Nothing waits for a session: a client works with
- * defaults until the server's settings arrive. Thread-safe.
+ * Maintains the sessions of one producer or consumer with its broker groups. It sends the client's settings on a
+ * telemetry stream that is reopened after failures, a heartbeat every 10 s, and a termination notice. No operation
+ * waits for a session: the client uses defaults until the server's settings arrive. Thread-safe.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete at the end of a chain takes both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
 public final class Sessions implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Sessions.class);
@@ -51,29 +51,29 @@ public final class Sessions implements AutoCloseable {
     private static final long REOPEN_MILLIS = 1_000;
     private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
 
-    /** What a session needs from its owner. */
+    /** The producer or consumer that owns the sessions. */
     public interface Owner {
 
         ClientType type();
 
-        /** Consumer group; empty for producers. */
+        /** Returns the consumer group, or empty for a producer. */
         default Optional<String> group() {
             return Optional.empty();
         }
 
-        /** What it wants, without the fields that are the same for all. */
+        /** Returns the owner's settings, without the fields that all clients have in common. */
         Settings.Builder settings();
 
-        /** What the server decided, on a network thread. */
+        /** Applies the settings that the server sent. Called on a network thread. */
         void configured(Settings settings);
 
-        /** Shows the message to the listener as a test; answers how that went. */
+        /** Passes a test message to the listener, and returns the result. */
         default CompletableFuture<Status> verify(VerifyMessageCommand command) {
             return CompletableFuture.completedFuture(
                     Status.newBuilder().setCode(Code.NOT_IMPLEMENTED).build());
         }
 
-        /** The group asks how a transaction ended, on a network thread. */
+        /** Handles a transaction status check from a broker group. Called on a network thread. */
         default void recover(String brokerGroup, RecoverOrphanedTransactionCommand command) {}
     }
 
@@ -93,7 +93,7 @@ public final class Sessions implements AutoCloseable {
         this.stopRepeats = link.every(SETTINGS_REPEAT, this::repeatSettings);
     }
 
-    /** Opens a session with a group unless there is one. */
+    /** Opens a session with the broker group, unless one exists. */
     public void ensure(String brokerGroup) {
         if (!closed && !streams.containsKey(brokerGroup)) {
             Stream stream = new Stream(brokerGroup);
@@ -103,7 +103,7 @@ public final class Sessions implements AutoCloseable {
         }
     }
 
-    /** Tells all groups again, because something changed, such as the list of topics. */
+    /** Resends the settings to all broker groups, for example because the list of topics changed. */
     public void repeatSettings() {
         streams.values().forEach(Stream::sendSettings);
     }
@@ -127,7 +127,7 @@ public final class Sessions implements AutoCloseable {
         }
     }
 
-    /** Says good-bye, so that messages in the hands of a consumer become visible to others soon. */
+    /** Notifies the brokers of the termination, so that a consumer's messages in flight are redelivered promptly. */
     @Override
     public void close() {
         if (closed) {
@@ -170,7 +170,7 @@ public final class Sessions implements AutoCloseable {
         });
     }
 
-    /** The access points as the protocol writes them. */
+    /** Converts the access points to the protocol's endpoints. */
     static Endpoints accessPoint(ClientSettings settings) {
         boolean literal = settings.accessPoints().stream()
                 .allMatch(point -> IPV4.matcher(point.host()).matches());
@@ -206,10 +206,7 @@ public final class Sessions implements AutoCloseable {
         return Duration.ofSeconds(duration.getSeconds(), duration.getNanos());
     }
 
-    /**
-     * What one broker group is told. Its call is opened again a while after it has ended; a heartbeat makes sure that
-     * there is one.
-     */
+    /** The session with one broker group. Its call is reopened shortly after it ends, and by each heartbeat. */
     private final class Stream {
         private final String brokerGroup;
 
@@ -221,7 +218,7 @@ public final class Sessions implements AutoCloseable {
             this.brokerGroup = brokerGroup;
         }
 
-        /** Does nothing if it is open. */
+        /** Opens the telemetry call, unless it is already open. */
         void open() {
             synchronized (this) {
                 if (call != null || ended || link.isClosed()) {
@@ -300,7 +297,7 @@ public final class Sessions implements AutoCloseable {
         }
     }
 
-    /** A stream's call to one server. */
+    /** The telemetry call to one server. */
     private final class Telemetry implements Call.User<TelemetryCommand> {
         private final Stream stream;
         private final Call<TelemetryCommand, TelemetryCommand> call;

@@ -4,26 +4,28 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.MetadataUtils;
 
-/**
- * For calls that are none of a producer or consumer, such as those of operators: encrypted and signed as theirs are.
- */
+/** Provides the client's TLS and request signing to calls made outside a producer or consumer, such as admin RPCs. */
 public final class SignedCalls {
 
     private final ClientIdentity identity;
     private final Dialer dialer;
 
-    /** @throws IllegalArgumentException if the trusted certificates cannot be used */
+    /**
+     * Loads the TLS configuration.
+     *
+     * @throws IllegalArgumentException if the certificates or the key cannot be used
+     */
     public SignedCalls(String clientId, ClientSettings settings) {
         this.identity = new ClientIdentity(clientId, settings);
         this.dialer = new NettyDialer(settings);
     }
 
-    /** A connection of its own; its calls need a {@link #signature}. */
+    /** Returns a new channel to the server. Each call on it needs a {@link #signature}. */
     public ManagedChannel dial(HostPort server) {
         return dialer.dial(server);
     }
 
-    /** Signs the next call. */
+    /** Returns an interceptor that signs the next call. */
     public ClientInterceptor signature() {
         return MetadataUtils.newAttachHeadersInterceptor(identity.headers());
     }

@@ -10,18 +10,19 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Calls under way to leaders. A leader that is frozen or cut off keeps its connection and answers nothing; one that is
- * silent for long is therefore asked for elsewhere, and once another replica is known to lead, its calls move there. So
- * do those that wait for messages, whose silence alone means nothing. Nothing runs while no call is under way.
+ * Detects unresponsive leaders by watching the calls in flight. A frozen or partitioned leader keeps its connection
+ * open but does not respond. The other replicas are then asked for the leader, and once it is known to have changed,
+ * the calls are abandoned so that they move to the new leader. Long polls move too, but never trigger the lookup, since
+ * they are expected to wait. No timer runs while no call is in flight.
  */
 final class SilenceWatch {
 
     private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-    /** While all that is under way waits for messages. */
+    /** The check interval while all calls in flight are long polls. */
     private static final long LONG_LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A call under way. */
+    /** A call in flight. */
     static final class Open {
         private final String group;
         private final HostPort server;
@@ -38,12 +39,12 @@ final class SilenceWatch {
         }
     }
 
-    /** What is done about a silent server. */
+    /** The leader lookups that are needed when a server is unresponsive. */
     interface Doubts {
-        /** Whether another server is known to lead the group now. */
+        /** Returns whether another server is now known to be the broker group's leader. */
         boolean isReplaced(String group, HostPort server);
 
-        /** Asks other replicas of the group which one leads; may be called again while that is under way. */
+        /** Asks the group's other replicas for the leader. May be called again while that lookup is in flight. */
         void askOthers(String group, HostPort silent);
     }
 
@@ -53,7 +54,7 @@ final class SilenceWatch {
 
     // Guarded by this.
     private final Set<Open> open = new LinkedHashSet<>();
-    /** When each server last answered. */
+    /** The time of each server's last response. */
     private final Map<HostPort, Long> heardNanos = new HashMap<>();
 
     SilenceWatch(ClusterLink link, Doubts doubts) {
@@ -62,12 +63,16 @@ final class SilenceWatch {
         this.sweep = new Sweep(link, this::look);
     }
 
-    /** @param leave ends the call, which is then made elsewhere */
+    /**
+     * Starts watching a call.
+     *
+     * @param leave cancels the call, so that it is retried on another server
+     */
     Open began(String group, HostPort server, Runnable leave) {
         return watch(new Open(group, server, link.nanoTime(), false, leave), SILENCE_NANOS);
     }
 
-    /** As {@link #began}, for a call that is answered once there are messages. */
+    /** Like {@link #began}, for a long poll. */
     Open beganToWait(String group, HostPort server, Runnable leave) {
         return watch(new Open(group, server, link.nanoTime(), true, leave), LONG_LOOK_NANOS);
     }
@@ -105,7 +110,7 @@ final class SilenceWatch {
         }
     }
 
-    /** Calls to servers that said nothing for long. */
+    /** Returns the calls whose server has not responded for too long. */
     private synchronized List<Open> silent() {
         long now = link.nanoTime();
         return open.stream()

@@ -17,7 +17,7 @@ import java.util.function.Supplier;
  * created again, or restored, can be in another broker group. Name servers learn of that shortly after the brokers, so
  * the lookup is repeated for about three seconds. Thread-safe.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete at the end of a chain takes both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
 public final class StaleRoutes {
 
     /** The pause before each lookup. */

@@ -3,7 +3,7 @@ package io.argosy.client.internal;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
 
-/** What the protocol's codes mean for a retry. */
+/** Classifies RocketMQ status codes for retries, and converts them to failures. */
 public final class StatusCodes {
 
     private StatusCodes() {}
@@ -12,7 +12,7 @@ public final class StatusCodes {
         return code == Code.OK || code == Code.MULTIPLE_RESULTS;
     }
 
-    /** The server could not now; the same request may succeed later. */
+    /** Returns whether the error is transient, so that the same request may succeed later. */
     public static boolean isRetryable(Code code) {
         return switch (code) {
             case TOO_MANY_REQUESTS,
@@ -25,7 +25,7 @@ public final class StatusCodes {
         };
     }
 
-    /** The server does not know whether the request took effect. */
+    /** Returns whether the server does not know if the request took effect. */
     public static boolean isUnknownOutcome(Code code) {
         return switch (code) {
             case PROXY_TIMEOUT, REQUEST_TIMEOUT, MASTER_PERSISTENCE_TIMEOUT, SLAVE_PERSISTENCE_TIMEOUT -> true;
@@ -33,7 +33,7 @@ public final class StatusCodes {
         };
     }
 
-    /** The failure that a status other than success stands for. */
+    /** Converts an error status to a failure. */
     public static CallFailure failure(Status status, String what) {
         CallFailure.Kind kind = isUnknownOutcome(status.getCode())
                 ? CallFailure.Kind.UNKNOWN_OUTCOME

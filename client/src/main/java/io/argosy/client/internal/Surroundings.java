@@ -4,13 +4,13 @@ import java.security.SecureRandom;
 import java.util.random.RandomGenerator;
 
 /**
- * What a client takes from outside, so that tests can bring a world of their own.
+ * The client's sources of time, connections and randomness, which tests replace with simulated ones.
  *
- * @param random thread-safe; producers are known by its numbers
+ * @param random a thread-safe generator, from which producer IDs are drawn
  */
 public record Surroundings(Timing timing, Dialer dialer, RandomGenerator random) {
 
-    /** The machine's time and network. */
+    /** Returns the environment that uses the system clock and the real network. */
     public static Surroundings real(ClientSettings settings) {
         return new Surroundings(new TimerThread(), new NettyDialer(settings), new SecureRandom());
     }

@@ -1,27 +1,27 @@
 package io.argosy.client.internal;
 
 /**
- * Looks after something for as long as there is something to look after, at the times that the look itself asks for. A
- * look that fails is repeated: what it was to find is not forgotten.
+ * Runs a check on the timer thread for as long as there is work to monitor. Each run returns the delay until the next.
+ * A check that throws is rescheduled, so that no work is forgotten.
  */
 final class Sweep {
 
-    /** What to answer if nothing is left to look after. */
+    /** The result of a check when nothing is left to monitor. */
     static final long NEVER = Long.MAX_VALUE;
 
     private static final long AGAIN_NANOS = 50_000_000;
 
-    /** One look, on the timer thread. */
+    /** The check, which runs on the timer thread. */
     interface Look {
 
-        /** @return for how long nothing will need a look, unless {@link #within} is called; or {@link #NEVER} */
+        /** Returns the delay in nanoseconds until the next check, or {@link #NEVER}. {@link #within} can shorten it. */
         long look();
     }
 
     private final ClusterLink link;
     private final Look look;
 
-    // Guarded by this: when the next look is due, if there is to be one.
+    // Guarded by this: whether a check is scheduled, and when it is due.
     private boolean awaited;
     private long dueNanos;
 
@@ -30,7 +30,7 @@ final class Sweep {
         this.look = look;
     }
 
-    /** Looks in so many nanoseconds at the latest. */
+    /** Ensures that the check runs within the given number of nanoseconds. */
     void within(long nanos) {
         long wantedNanos = link.nanoTime() + nanos;
         synchronized (this) {
@@ -46,7 +46,7 @@ final class Sweep {
     private void run() {
         synchronized (this) {
             if (!awaited || link.nanoTime() - dueNanos < 0) {
-                return; // An earlier look has come before this one, and a later one is due.
+                return; // An earlier timer has superseded this one.
             }
             awaited = false;
         }

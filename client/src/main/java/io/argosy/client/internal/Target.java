@@ -1,12 +1,12 @@
 package io.argosy.client.internal;
 
-/** The servers that can answer a call. */
+/** The set of servers to which a request may be sent. */
 public sealed interface Target {
 
-    /** Any replica of the group; the leader first. */
+    /** Any replica of a broker group, preferably the leader. */
     record Group(String name) implements Target {}
 
-    /** Any server: the access points first, then all replicas known. */
+    /** Any server: first the access points, then all known replicas. */
     record Anyone() implements Target {}
 
     Anyone ANYONE = new Anyone();

@@ -8,13 +8,13 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The time of the machine. */
+/** The production scheduler, which uses the system's monotonic clock and one daemon thread. */
 final class TimerThread implements Timing {
 
     private static final Logger log = LoggerFactory.getLogger(TimerThread.class);
 
     private final ScheduledThreadPoolExecutor timer;
-    /** Each ends one task. */
+    /** The actions that cancel the periodic tasks. */
     private final Set<Runnable> repeated = ConcurrentHashMap.newKeySet();
 
     private volatile boolean stopped;
@@ -34,7 +34,7 @@ final class TimerThread implements Timing {
     }
 
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // A guarded task has nothing to tell.
+    @SuppressWarnings("FutureReturnValueIgnored") // A guarded task logs its own failure.
     public void after(long delayNanos, Runnable task) {
         timer.schedule(guarded(task), delayNanos, TimeUnit.NANOSECONDS);
     }
@@ -53,7 +53,7 @@ final class TimerThread implements Timing {
         };
     }
 
-    /** One task that fails must not silence the timer for all others. */
+    /** Logs a task's exception, which would otherwise be lost and would cancel a periodic task. */
     private static Runnable guarded(Runnable task) {
         return () -> {
             try {

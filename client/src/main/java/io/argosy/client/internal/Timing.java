@@ -2,22 +2,22 @@ package io.argosy.client.internal;
 
 import io.grpc.Deadline;
 
-/** Time as a client sees it, and the one thread on which it does what is due. Thread-safe. */
+/** A client's monotonic clock, and the single thread that runs its scheduled tasks. Thread-safe. */
 public interface Timing {
 
-    /** Of the machine: System.nanoTime. */
+    /** Returns the monotonic clock, which is {@link System#nanoTime} in production. */
     Deadline.Ticker ticker();
 
     default long nanoTime() {
         return ticker().nanoTime();
     }
 
-    /** Runs the task later, {@link #stop} or not: what was begun must come to an end. */
+    /** Runs the task after the delay, even after {@link #stop}, because operations in progress must complete. */
     void after(long delayNanos, Runnable task);
 
-    /** Runs the task again and again, until the answer is run or until {@link #stop}. */
+    /** Runs the task periodically, until the returned action is run or {@link #stop} is called. */
     Runnable every(long periodNanos, Runnable task);
 
-    /** Ends what runs again and again, and the thread once it has nothing to do. */
+    /** Cancels the periodic tasks, and lets the thread exit once it is idle. */
     void stop();
 }

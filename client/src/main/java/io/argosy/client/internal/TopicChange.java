@@ -11,26 +11,26 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The rules for a change of a topic that lies in one or more broker groups, for programs and the command line alike.
+ * Validates and plans a change to a topic in one or more broker groups. Shared by the admin API and the CLI.
  *
- * @param change its queues are those of all places together
- * @param places the topic in each broker group that has it
+ * @param change the requested change, whose queue count is the total over all broker groups
+ * @param places the topic in each broker group that hosts it
  */
 public record TopicChange(AlterTopicRequest change, SortedMap<String, TopicInfo> places) {
 
-    /** Of a topic of type fifo. */
+    /** The part of an error message that says why a FIFO topic cannot span broker groups. */
     public static final String FIFO_IN_ONE =
             "must be hosted on one broker group, because clients cannot keep the order across several";
 
     /**
-     * Whether a broker group that misses the change takes it from the others. If not, all must answer first: else the
-     * others would get too many queues, for good, or a fifo topic would lie in several groups.
+     * Returns whether a broker group that misses the change copies it from the others. If not, all broker groups must
+     * respond first. Otherwise the others would permanently get too many queues, or a FIFO topic would span groups.
      */
     public static boolean isCopied(AlterTopicRequest change) {
         return change.getQueueCount() == 0 && change.getType() == TopicType.TOPIC_TYPE_UNSPECIFIED;
     }
 
-    /** Why it is refused; empty if it is not. */
+    /** Returns the reason why the change is invalid, or empty if it is valid. */
     public Optional<String> problem() {
         if (places.size() > 1
                 && change.getType() == TopicType.TOPIC_TYPE_FIFO
@@ -44,7 +44,7 @@ public record TopicChange(AlterTopicRequest change, SortedMap<String, TopicInfo>
                 : Optional.empty();
     }
 
-    /** What each broker group is asked for. */
+    /** Returns the request for each broker group. */
     public SortedMap<String, AlterTopicRequest> requests(long nowMillis) {
         Iterator<Integer> grown =
                 Placement.grown(shares(), change.getQueueCount()).iterator();

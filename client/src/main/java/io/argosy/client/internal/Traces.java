@@ -5,22 +5,21 @@ import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 
 /**
- * The trace that a program is in, where it uses OpenTelemetry. A message carries it as the property
- * {@code traceparent}, which every language's instrumentation knows; it is that of the span in which the message was
- * sent.
+ * Propagates the application's OpenTelemetry trace context through messages. A message carries the context of the span
+ * in which it was sent in the property {@code traceparent}, which the instrumentation of every language reads.
  */
 public interface Traces {
 
-    /** Of this program. */
+    /** The implementation for this process, which does nothing if OpenTelemetry is not on the class path. */
     Traces OF_PROGRAM = find();
 
-    /** What to add to a message that is sent now; nothing outside of a trace. */
+    /** Returns the properties that carry the current trace context, or an empty map outside a trace. */
     Map<String, String> now();
 
     /**
-     * Works on a message as part of the trace that it came from.
+     * Runs the work within the trace context that a message carries.
      *
-     * @param properties of the message
+     * @param properties supplies the message's properties
      */
     <T> T in(Supplier<Map<String, String>> properties, Callable<T> work) throws Exception;
 
@@ -29,11 +28,11 @@ public interface Traces {
             Class.forName("io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator");
             return new OpenTelemetryTraces();
         } catch (ClassNotFoundException | LinkageError e) {
-            return new NoTraces(); // The program does without.
+            return new NoTraces(); // The application does not use OpenTelemetry.
         }
     }
 
-    /** For a program without OpenTelemetry. */
+    /** The no-op implementation for applications without OpenTelemetry. */
     final class NoTraces implements Traces {
 
         @Override

@@ -1,17 +1,18 @@
 /**
- * How the client reaches a cluster: connections, routes, who leads, calls that fail over, sessions, the encoding of
- * sends. Not an API: it may change with any version. Knows nothing of producers and consumers.
+ * The client's network layer: connections, routes, leader tracking, calls with failover, sessions, and the produce and
+ * fetch streams. {@link io.argosy.client.internal.ClusterLink} is its entry point. It does not depend on producers and
+ * consumers. Not a public API: it may change in any version.
  *
- * <p>Threads: callbacks run on gRPC's network threads, which must not block, or on the client's one timer thread.
- * State is guarded as each class says.
+ * <p>Threads: callbacks run on gRPC's network threads or on the client's single timer thread, and must not block. Each
+ * class documents how its state is guarded.
  *
- * <p>Invariants: a call goes to at most one replica at a time; it ends with exactly one answer or failure, at its
- * deadline at the latest; a replica whose connection broke is not asked again before the others were.
+ * <p>Invariants: a request is in flight to at most one replica at a time. It ends with exactly one response or failure,
+ * no later than its deadline. A replica whose connection failed is not retried before the other replicas.
  *
- * <p>Nothing under way can be forgotten. Only {@link io.argosy.client.internal.Call} touches gRPC's calls, and tells
- * each end once. What a long stream carries belongs to a table of open work, which a
- * {@link io.argosy.client.internal.Sweep} looks after for as long as it is not empty. Time, connections and chance come
- * from {@link io.argosy.client.internal.Surroundings}, so that tests run all of this on one thread, in virtual time.
+ * <p>No request in flight can be forgotten. Only {@link io.argosy.client.internal.Call} uses gRPC's call objects, and
+ * it reports each end exactly once. Requests on a long-lived stream belong to a table of pending work, which a
+ * {@link io.argosy.client.internal.Sweep} checks while it is not empty. Time, connections and randomness come from
+ * {@link io.argosy.client.internal.Surroundings}, so tests can run this package on one thread in virtual time.
  */
 @NullMarked
 package io.argosy.client.internal;

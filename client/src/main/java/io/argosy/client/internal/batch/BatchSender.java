@@ -33,28 +33,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends messages in compact batches: forms them and decides when they leave.
+ * Accumulates messages into compact batches, and decides when each batch is sent.
  *
- * <p>Each queue is a lane. So the newest number of each producer and queue is all that the cluster must remember to
- * tell repetitions.
+ * <p>Each queue is a lane with at most one batch in flight. To deduplicate retries, the cluster therefore needs only
+ * the latest sequence number of each producer and queue.
  *
- * <p>When a batch leaves: at once if nothing else of its topic waits or is under way; otherwise when it is full, with
- * another small one that leaves, or a linger time after the topic's last request left. So a lone sender waits for
- * nothing and a busy one batches: a request costs all replicas a force and a dozen changes of thread, however small it
- * is.
+ * <p>A batch is sent immediately if its topic has nothing else queued or in flight. Otherwise it is sent when it is
+ * full, when it can share a request with another small batch, or one linger time after the topic's last request. A lone
+ * sender thus never waits, and a busy one batches: however small a request is, it costs every replica an fsync and a
+ * dozen thread switches.
  *
- * <p>A batch for a broker group that is down moves to another one with the same message ids, unless one of its messages
- * asks for a queue. If the first group had stored it, it is there twice.
+ * <p>A batch for a broker group that is down moves to another group with the same message IDs, unless one of its
+ * messages requires a specific queue. If the first group had stored the batch, its messages are duplicated.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete at the end of a chain takes both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
 public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
 
     private static final Logger log = LoggerFactory.getLogger(BatchSender.class);
 
-    /** What an accepted message costs in memory beside its bytes, roughly: mostly the future. */
+    /** The approximate memory overhead of an accepted message, which is mostly its future. */
     public static final int OVERHEAD_BYTES = 64;
 
-    /** Of the batches that share a request, together. */
+    /** The maximum total size of the batches that share one request. */
     private static final int SHARED_BYTES_MAX = 64 << 10;
 
     /** A request may exceed {@link #SHARED_BYTES_MAX} if its batches are at most this large on average. */
@@ -70,19 +70,21 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     private final BodyPool bodies;
 
     /**
-     * With backlogs that are ready. They take turns, a request each: else those of many topics would hardly share any.
+     * The topics with ready backlogs, served round-robin, one request each, so that a topic's batches share requests.
      */
     private final Set<TopicQueues> readyTopics = new LinkedHashSet<>();
 
     private final IntrusiveList<SendBatch> unfinished = new IntrusiveList<>();
     private int idCounter;
 
-    /** {@link #moveStranded} will run. */
+    /** Whether {@link #moveStranded} is scheduled. */
     private boolean watching;
 
     /**
-     * @param producer what the cluster knows this producer by, to tell repetitions; not 0
-     * @param firstId where message ids begin
+     * Creates a sender.
+     *
+     * @param producer the nonzero producer ID by which the cluster deduplicates retries
+     * @param firstId the initial value of the message ID counter
      */
     public BatchSender(SendOrigin origin, long producer, int firstId) {
         super(origin);
@@ -93,7 +95,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         begin();
     }
 
-    /** For messages that {@link #add} takes. */
+    /** Creates the state of a topic, which callers pass to {@link #add}. */
     public TopicQueues topic(Route route) {
         TopicQueues topic = new TopicQueues(route.topic(), firstQueue, link.nanoTime(), link::isDown);
         learn(topic, route);
@@ -113,11 +115,11 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     }
 
     /**
-     * Takes a message into a batch.
+     * Adds a message to a batch.
      *
-     * @param messageBytes what it takes there, about
-     * @param heldBytes what the owner gave for it
-     * @throws CallFailure if it is not taken
+     * @param messageBytes the message's approximate size in the batch
+     * @param heldBytes the send buffer space that was acquired for the message
+     * @throws CallFailure if the sender is closed or the topic has no queue for the message
      */
     public void add(
             TopicQueues topic, Message message, int messageBytes, @Nullable SendListener listener, int heldBytes) {
@@ -136,11 +138,12 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     }
 
     /**
-     * As {@link #add}, for a sender of messages that wait.
+     * Like {@link #add}, for a delayed or transactional message.
      *
-     * @param dueMillis see {@link CompactBatchBuilder#due}
-     * @return false if it is not taken: its broker group is not known to take such batches, or the open one is due at
-     *     another time. Batches of one message would wait for each other, a request each.
+     * @param dueMillis the delivery time; see {@link CompactBatchBuilder#due}
+     * @return false if the message was not added, because its broker group is not known to support such batches or the
+     *     open batch has an incompatible delivery time. Batches of one message would be sent sequentially, one request
+     *     each.
      */
     boolean addWaiting(
             TopicQueues topic,
@@ -170,7 +173,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         return true;
     }
 
-    /** Returns what leaves now. */
+    /** Updates the lane after a message was added, and returns the requests to send now. */
     private List<Departures.Request> added(SendBatch batch, Message message) {
         batch.goesAnywhere &= Partition.isAny(message);
         if (batch.backlog.topic.isQuiet()) {
@@ -191,14 +194,14 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
             return topic.next();
         }
         if (wanted.getAsInt() >= queues) {
-            // Name servers hear of a new topic moments after its creation: the next try may know better.
+            // Name servers learn of a new topic shortly after its creation, so a retry may find the queue.
             link.refresh(topic.topic);
             throw MissingQueue.at(wanted.getAsInt(), topic.topic, queues);
         }
         return topic.at(wanted.getAsInt());
     }
 
-    /** The batch that takes the message. */
+    /** Returns the batch that the message goes into, starting a new one if necessary. */
     private SendBatch append(QueueBacklog backlog, int messageBytes) {
         SendBatch open = backlog.waiting.peekLast();
         if (open == null || !takes(open, messageBytes)) {
@@ -217,9 +220,12 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         return open;
     }
 
-    /** A batch that has waited for a tenth of its time takes no more, so that late comers get most of theirs. */
+    /**
+     * Returns whether the batch accepts the message. A batch that has waited a tenth of the delivery timeout accepts no
+     * more, so that later messages get most of their timeout.
+     */
     private boolean takes(SendBatch open, int messageBytes) {
-        // Not by the clock: it costs as much as the message.
+        // Use the time of the last sweep, because reading the clock costs as much as adding the message.
         return open.hasRoom(messageBytes, options.batchCountMax(), options.batchBytesMax())
                 && sweptNanos - open.createdNanos <= tenthNanos;
     }
@@ -228,7 +234,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         return !batch.hasRoom(1, options.batchCountMax(), options.batchBytesMax());
     }
 
-    /** Never longer for a backlog that has lingered for longer. */
+    /** The result never increases with the time that a backlog has lingered, so the oldest backlog is due first. */
     @Override
     protected long leftNanos(QueueBacklog backlog) {
         SendBatch head = backlog.waiting.element();
@@ -279,13 +285,13 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         });
     }
 
-    /** A batch with its number and its name. */
+    /** A batch being sent, with its sequence number and message IDs. */
     private record Leaving(SendBatch batch, Labels labels) {}
 
     /** A batch that the broker has stored; see {@link ProduceStreams.Outcome#stored}. */
     private record Stored(SendBatch batch, long baseOffset, int topicId, boolean untouched) {}
 
-    /** Batches that leave in one request; how many of them are still under way is guarded by the lock. */
+    /** The batches of one request. The count of those still in flight is guarded by the lock. */
     private final class Request implements Departures.Request {
         private final List<Leaving> batches = new ArrayList<>(1);
         private long sizeBytes;
@@ -324,8 +330,8 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     }
 
     /**
-     * Small batches of a topic share a request, also those that wait for more messages: leaving now costs them nothing,
-     * later it costs a request. A large one gains nothing from company, and would make the others wait.
+     * Builds the next request. Small batches of a topic share it, including lingering ones, which would otherwise need
+     * a request of their own later. A large batch is sent alone, because it would only delay the others.
      */
     @Override
     public Departures.Request next() {
@@ -406,7 +412,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
                     reroute(request, batch, failure);
                     return;
                 }
-                // Its group may be back by now, or the others down as well.
+                // If no other broker group is available now, retry the batch on its own, which may have recovered.
                 if (!batch.stranded
                         || !takeBack(
                                 request, batch, failure, from -> instead(batch).or(() -> Optional.of(from)))) {
@@ -467,9 +473,9 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     }
 
     /**
-     * Frees the batch's lane and array. Under the lock.
+     * Frees the batch's lane and array. Called with the lock held.
      *
-     * @param untouched its array is not read any more
+     * @param untouched whether no stream still reads the array, so that it can be reused
      */
     private void finish(Request request, SendBatch batch, boolean untouched) {
         arrived(request, batch);
@@ -480,7 +486,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         consider(batch.backlog);
     }
 
-    /** It is under way no more. */
+    /** Records that the batch is no longer in flight. */
     private void arrived(Request request, SendBatch batch) {
         batch.backlog.state = Lane.State.IDLE;
         batch.backlog.topic.busy--;
@@ -491,7 +497,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         departures.answered(batch.sizeBytes());
     }
 
-    // --- broker groups that are down
+    // --- Failover between broker groups.
 
     private void watch() {
         if (!watching) {
@@ -499,7 +505,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         }
     }
 
-    /** Runs for as long as there is a batch that could go to another broker group. */
+    /** Moves batches away from broker groups that are down. Reschedules itself while any batch could move. */
     private void moveStranded() {
         watching = false;
         long now = link.nanoTime();
@@ -510,7 +516,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
             }
             watch();
             if (now - batch.createdNanos < STRANDED_NANOS) {
-                break; // The others are younger.
+                break; // The remaining batches are newer.
             }
             instead(batch).ifPresent(to -> {
                 if (from.waiting.remove(batch)) {
@@ -523,7 +529,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         }
     }
 
-    /** Where it can go, if its broker group cannot be reached. */
+    /** Returns a backlog in another broker group, if the batch's own broker group is unreachable. */
     private Optional<QueueBacklog> instead(SendBatch batch) {
         return batch.backlog
                 .topic
@@ -538,7 +544,9 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         consider(to);
     }
 
-    /** @return false if the batch has failed: it can go nowhere, its time is over, or the producer is closed */
+    /**
+     * Requeues a batch that was in flight. Returns false if it has no target, has expired, or the producer is closed.
+     */
     private boolean takeBack(
             Request request,
             SendBatch batch,
@@ -569,7 +577,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         List<SendBatch> taken = new ArrayList<>(0);
         for (SendBatch batch : unfinished) {
             if (!meant.test(batch)) {
-                break; // The others are younger.
+                break; // The remaining batches are newer.
             }
             if (batch.backlog.waiting.remove(batch)) {
                 unfinished.remove(batch.link);

@@ -4,7 +4,7 @@ import io.argosy.client.internal.send.Departures;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** Arrays that hold the bodies of batches, to be used again. Guarded by the lock of {@link Departures}. */
+/** A pool of the arrays that hold the message bodies of batches. Guarded by the lock of {@link Departures}. */
 final class BodyPool {
 
     private static final int KEPT_MAX = 16;
@@ -16,18 +16,18 @@ final class BodyPool {
     private final int keptBytesMax;
     private final Deque<byte[]> free = new ArrayDeque<>();
 
-    /** @param batchBytesMax arrays that became much longer for one large message are not kept */
+    /** Creates an empty pool. Arrays that grew beyond twice the batch size for a large message are not pooled. */
     BodyPool(int batchBytesMax) {
         this.keptBytesMax = 2 * batchBytesMax;
     }
 
-    /** The array given back last, so that those few in use stay in the processor's cache. */
+    /** Returns the most recently released array, so that the few arrays in use stay in the CPU cache. */
     byte[] take() {
         byte[] known = free.pollLast();
         return known == null ? new byte[FRESH_BYTES] : known;
     }
 
-    /** Only for arrays that no other code can still read. */
+    /** Returns an array to the pool. No other code may still read it. */
     void giveBack(byte[] array) {
         int keptMax = array.length == FRESH_BYTES ? SMALL_KEPT_MAX : KEPT_MAX;
         if (free.size() < keptMax && array.length <= keptBytesMax) {

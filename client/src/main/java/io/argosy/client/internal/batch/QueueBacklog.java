@@ -6,23 +6,27 @@ import io.argosy.client.internal.send.Departures;
 import io.argosy.client.internal.send.Lane;
 import java.util.Optional;
 
-/** What waits for one queue. Guarded by the lock of {@link Departures}. */
+/** The batches that wait to be sent to one queue. Guarded by the lock of {@link Departures}. */
 final class QueueBacklog extends Lane<SendBatch> {
 
     final TopicQueues topic;
     final Queue queue;
     final QueueRef ref;
-    /** In the ready or in the lingering backlogs of its topic. */
+    /** This backlog's node in its topic's list of ready or lingering backlogs. */
     final IntrusiveList.Link<QueueBacklog> link = new IntrusiveList.Link<>(this);
-    /** Of the batch that left last. */
+    /** The sequence number of the last batch that was sent. */
     long sequence;
-    /** Messages that were given to this backlog, for an even spread. */
+    /** The number of messages assigned to this backlog, which is used to balance the queues. */
     long assigned;
 
     /** The backlog that took this one's position in the route, if the number of queues stayed the same. */
     Optional<Successor> successor = Optional.empty();
 
-    /** @param sequence of the successor at that time; it rises when a batch leaves there */
+    /**
+     * A backlog that replaced another in the route.
+     *
+     * @param sequence the successor's sequence number at that time; a higher one means that it has sent a batch since
+     */
     record Successor(QueueBacklog backlog, long sequence) {}
 
     QueueBacklog(TopicQueues topic, Queue queue) {

@@ -18,41 +18,41 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages for one queue that leave together: their bytes, and the listeners for their outcomes. Filled under the lock
- * of {@link Departures}, then owned by one delivery.
+ * A batch of messages for one queue, with the listeners for their outcomes. It is filled under the lock of
+ * {@link Departures}, and then owned by the request that sends it.
  */
 final class SendBatch extends Sent {
 
-    /** More than what the batch's format puts around a body. */
+    /** An upper bound on the framing bytes that the batch format adds to a body. */
     private static final int FRAME_BYTES = 8;
 
     private static final @Nullable SendListener[] NO_LISTENERS = new SendListener[0];
 
-    /** Another one once it has moved. */
+    /** The backlog of the target queue, which changes if the batch is rerouted. */
     QueueBacklog backlog;
 
-    /** In the unfinished batches of its sender. */
+    /** This batch's node in its sender's list of unfinished batches. */
     final IntrusiveList.Link<SendBatch> link = new IntrusiveList.Link<>(this);
 
     final long createdNanos;
     final CompactBatchBuilder messages;
 
-    /** By ordinal; null for messages without a listener. Shorter than the batch if the last messages have none. */
+    /** The listeners by message index, null where a message has none. Trailing nulls may be left out. */
     private @Nullable SendListener[] listeners = NO_LISTENERS;
 
-    /** A caller waits for everything that was accepted so far: the batch leaves without waiting for more messages. */
+    /** Whether the batch is sent without lingering, for example because a caller is flushing. */
     boolean hurries;
 
-    /** None of its messages asks for a queue. */
+    /** Whether no message of the batch requires a specific queue. */
     boolean goesAnywhere = true;
 
-    /** It is under way to a broker group that is down, and is wanted back for another one. */
+    /** Whether the batch is in flight to a broker group that is down, and should be requeued for another one. */
     volatile boolean stranded;
 
-    /** It was under way before, and that stream may still read its array. */
+    /** Whether the batch was in flight before, so that the earlier stream may still read its array. */
     boolean leftBefore;
 
-    // Set when the batch leaves first.
+    // Set when the batch is first sent.
     private long producer;
     private long bornMillis;
     private int idSeconds;
@@ -78,7 +78,7 @@ final class SendBatch extends Sent {
         }
     }
 
-    /** Whether a message of this size fits below the bound. */
+    /** Returns whether a message of this size fits within the limits. */
     boolean hasRoom(int messageBytes, int countMax, int bytesMax) {
         return !hasIds()
                 && messages.count() < countMax
@@ -105,17 +105,21 @@ final class SendBatch extends Sent {
         sizeBytes = messages.sizeBytes();
     }
 
-    /** @param sequence in the queue where it goes now */
+    /** Returns the batch's header fields, with its sequence number in the current target queue. */
     Labels labels(long sequence) {
         return new Labels(backlog.queue.queueId(), producer, sequence, bornMillis, idSeconds, idCounter);
     }
 
-    /** On the wire, about; once it leaves. */
+    /** Returns the approximate encoded size. Valid once the batch has been sent. */
     int sizeBytes() {
         return sizeBytes;
     }
 
-    /** @param baseOffset of the first message, or its ticket if it waits; -1 if it is not known */
+    /**
+     * Reports success to all listeners.
+     *
+     * @param baseOffset the offset of the first message, or its ticket if it is delayed or transactional; -1 if unknown
+     */
     void succeed(SendOwner owner, long baseOffset, int topicId) {
         for (int i = 0; i < listeners.length; i++) {
             SendListener listener = listeners[i];

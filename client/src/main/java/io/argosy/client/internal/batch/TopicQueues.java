@@ -17,10 +17,13 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A topic's queues as a producer sees them. Guarded by the lock of {@link Departures}, but for what is final. */
+/**
+ * A producer's backlogs for the queues of one topic, and its choice among them. The non-final fields are guarded by the
+ * lock of {@link Departures}.
+ */
 public final class TopicQueues {
 
-    /** So many backlogs are looked at when the next queue is chosen, so that a topic may have many. */
+    /** The number of backlogs compared to choose the next queue, which bounds the cost for topics with many queues. */
     private static final int CANDIDATES = 16;
 
     final String topic;
@@ -28,7 +31,7 @@ public final class TopicQueues {
     private final Map<QueueRef, QueueBacklog> all = new LinkedHashMap<>();
     private List<QueueBacklog> writable = List.of();
     private List<String> groups = List.of();
-    /** The newest one; routes are refreshed all the time, and most are this one again. */
+    /** The latest route, kept because most refreshes return the same route again. */
     @Nullable
     private Route learned;
 
@@ -37,34 +40,35 @@ public final class TopicQueues {
 
     /** Backlogs in state LINGERING, oldest first. */
     final IntrusiveList<QueueBacklog> lingering = new IntrusiveList<>();
-    /** Where messages that do not care go, until what is there leaves. */
+    /** The backlog that takes the messages without a specific queue until its batch is sent (sticky partitioning). */
     @Nullable
     QueueBacklog sticky;
 
-    /** Whether a broker group cannot be reached. */
+    /** Tests whether a broker group is unreachable. */
     private final Predicate<String> isDown;
 
-    /** Those that could not be when {@link #reachable} was made. */
+    /** The broker groups that were unreachable when {@link #reachable} was computed. */
     private Set<String> downGroups = Set.of();
 
     private List<QueueBacklog> reachable = List.of();
     private int rotor;
-    /** Backlogs in state READY or IN_FLIGHT. */
+    /** The number of backlogs in state READY or IN_FLIGHT. */
     int busy;
 
     boolean timerArmed;
 
     /**
-     * The highest one of all backlogs that were removed. A queue that comes back goes on from there: the cluster would
-     * take a lower number for a repetition, and store nothing.
+     * The highest sequence number of any removed backlog. A queue that returns continues from it, because the cluster
+     * would discard a batch with a lower number as a duplicate.
      */
     long sequenceOfRemoved;
-    /** When the last request left. */
+    /** The time at which the last request was sent. */
     long departedNanos;
 
     /**
-     * @param firstQueue where the first message may go; if all began at 0, many short-lived producers would fill it
-     *     alone
+     * Creates the state of a topic whose route is not known yet.
+     *
+     * @param firstQueue the queue to try first; if all producers began at 0, short-lived ones would overload it
      */
     TopicQueues(String topic, int firstQueue, long nowNanos, Predicate<String> isDown) {
         this.isDown = isDown;
@@ -73,7 +77,7 @@ public final class TopicQueues {
         this.rotor = firstQueue;
     }
 
-    /** Backlogs of queues that went away stay until they are empty; nothing new comes to them. */
+    /** Applies a new route. Backlogs of removed queues get no new messages, and are kept until they are empty. */
     void learn(Route route) {
         if (route.equals(learned) && all.size() == writable.size()) {
             return;
@@ -93,7 +97,7 @@ public final class TopicQueues {
         writable = backlogs;
         groups = route.groups();
         reachable = reachable();
-        // Not the list: it would be searched once per backlog, and there may be 50,000.
+        // Use a set, because there is one lookup per backlog and there may be 50,000 backlogs.
         Set<QueueBacklog> current = new HashSet<>(backlogs);
         if (sticky != null && !current.contains(sticky)) {
             sticky = null;
@@ -107,12 +111,12 @@ public final class TopicQueues {
         }
     }
 
-    /** Whether what waits for the backlog's broker group could go to another one. */
+    /** Returns whether the topic has a broker group other than the backlog's to fail over to. */
     boolean hasGroupBeside(QueueBacklog backlog) {
         return groups.size() > 1 || (groups.size() == 1 && !groups.get(0).equals(backlog.queue.group()));
     }
 
-    /** Where messages go instead, if the backlog's broker group cannot be reached and another one can. */
+    /** Returns a backlog in a reachable broker group, if the given backlog's broker group is unreachable. */
     Optional<QueueBacklog> insteadOf(QueueBacklog backlog) {
         if (writable.isEmpty() || !isDown.test(backlog.queue.group())) {
             return Optional.empty();
@@ -120,7 +124,9 @@ public final class TopicQueues {
         return Optional.of(next()).filter(other -> !isDown.test(other.queue.group()));
     }
 
-    /** Where messages go if the backlog's queue is gone: as long as there is a topic, it has this one. */
+    /**
+     * Returns the fallback for a queue that no longer exists: queue 0 of the same broker group, which always exists.
+     */
     Optional<QueueBacklog> firstBeside(QueueBacklog backlog) {
         return writable.stream()
                 .filter(first ->
@@ -130,8 +136,8 @@ public final class TopicQueues {
     }
 
     /**
-     * Returns where a batch goes after a broker rejected its queue and the route was refreshed. A batch that asks for a
-     * queue follows the queue's position in the route, unless a later batch has overtaken it there.
+     * Returns the backlog for a batch after a broker rejected its queue and the route was refreshed. A batch that
+     * requires a queue follows the queue's position in the route, unless a later batch has overtaken it there.
      */
     Optional<QueueBacklog> afterRefresh(SendBatch batch) {
         if (writable.contains(batch.backlog)) {
@@ -146,7 +152,7 @@ public final class TopicQueues {
                 .map(QueueBacklog.Successor::backlog);
     }
 
-    /** Nothing waits, nothing is under way. */
+    /** Returns whether the topic has no batch queued or in flight. */
     boolean isQuiet() {
         return busy == 0 && lingering.isEmpty();
     }
@@ -159,7 +165,7 @@ public final class TopicQueues {
         return writable.get(index);
     }
 
-    /** Of groups that can be reached; if there is none, of all. */
+    /** Returns the backlogs of reachable broker groups, or all backlogs if no group is reachable. */
     private List<QueueBacklog> reachable() {
         List<QueueBacklog> backlogs = writable.stream()
                 .filter(backlog -> !downGroups.contains(backlog.queue.group()))
@@ -168,8 +174,8 @@ public final class TopicQueues {
     }
 
     /**
-     * The idle backlog that got the fewest messages; if all are busy, the one where the least waits. Groups that cannot
-     * be reached are left out until they can be.
+     * Chooses the idle backlog that has been assigned the fewest messages or, if all are busy, the shortest one. Skips
+     * unreachable broker groups.
      */
     QueueBacklog next() {
         if (sticky != null && (groups.size() == 1 || !isDown.test(sticky.queue.group()))) {
@@ -180,7 +186,7 @@ public final class TopicQueues {
         if (!downNow.equals(downGroups)) {
             downGroups = downNow;
             reachable = reachable();
-            // A group that is back would otherwise get everything until it had as much as the others.
+            // A recovered broker group would otherwise get all messages until it caught up with the others.
             writable.forEach(backlog -> backlog.assigned = 0);
         }
         int count = Math.min(CANDIDATES, reachable.size());

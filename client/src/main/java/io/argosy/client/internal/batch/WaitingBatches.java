@@ -18,12 +18,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends half and delayed messages in compact batches. Each of the two kinds has a sender of its own, which the cluster
- * takes for another producer: in one lane, kinds that come in turn would make batches of one message. Thread-safe.
+ * Sends half messages and delayed messages in compact batches. Each kind has its own sender and producer ID, because
+ * alternating kinds in one lane would produce batches of one message. Thread-safe.
  */
 public final class WaitingBatches {
 
-    /** A day less than brokers take: a message that they refuse would spoil its batch. */
+    /** One day less than the brokers' limit, because one rejected message would fail its whole batch. */
     private static final Duration DELAY_MAX = Duration.ofDays(365);
 
     private final ClusterLink link;
@@ -41,7 +41,7 @@ public final class WaitingBatches {
         }
     }
 
-    /** Takes what {@link BatchSender} does, once for each kind. */
+    /** Creates one {@link BatchSender} for each kind, with a producer ID and first message ID from the suppliers. */
     public WaitingBatches(SendOrigin origin, LongSupplier producers, IntSupplier firstIds) {
         this.link = origin.link();
         this.maxBlock = origin.options().maxBlock();
@@ -52,11 +52,12 @@ public final class WaitingBatches {
     }
 
     /**
-     * Takes a message of a topic whose route is known, as {@link BatchSender#add} does.
+     * Adds a message, like {@link BatchSender#add}. The topic's route must be cached.
      *
-     * @param half whether it belongs to a transaction
-     * @return false if it must be sent singly. So must all that may not wait: brokers judge those one by one.
-     * @throws CallFailure if it cannot be sent at all
+     * @param half whether the message belongs to a transaction
+     * @return false if the message must be sent individually, which includes every message that brokers might not
+     *     accept as delayed or transactional, so that they validate it on its own
+     * @throws CallFailure if the message cannot be sent at all
      */
     public boolean add(
             Message message, boolean half, int messageBytes, @Nullable SendListener listener, int heldBytes) {
@@ -72,7 +73,7 @@ public final class WaitingBatches {
                         topic(kind, message.topic()), message, dueMillis.get(), messageBytes, listener, heldBytes);
     }
 
-    /** Empty if the time is over, or very far away. */
+    /** Returns the delivery time, or empty if it has passed or is too far in the future. */
     private Optional<Long> dueMillis(Message message) {
         Instant now = link.settings().clock().instant();
         Instant due = message.deliverAt()

@@ -1,6 +1,7 @@
 /**
- * Sends messages in compact batches, one under way for each queue: the ordinary case, and the fast one. Not an API.
- * Messages with a message group, and those that travel singly, go by {@code internal.ordered}.
+ * The producer's fast path: {@link io.argosy.client.internal.batch.BatchSender} sends messages in compact batches, with
+ * one batch in flight per queue. Messages with a message group, and those that must be sent individually, use
+ * {@code internal.ordered}. The lane states and the locking are described in {@code internal.send}. Not a public API.
  */
 @NullMarked
 package io.argosy.client.internal.batch;

@@ -26,23 +26,23 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Sends the requests of lanes as compact batches, one for each queue. The cluster tells repetitions by the newest
- * number of a producer in a queue, which allows one batch under way. Lanes of a topic may share queues: so each has
- * another one of these, which is a producer of its own to the cluster. Thread-safe.
+ * Sends the messages of a lane as compact batches, one per queue. The cluster deduplicates by the latest sequence
+ * number of each producer and queue, which allows only one batch in flight. The lanes of a topic may share queues, so
+ * each lane number has its own instance, with its own producer ID. Thread-safe.
  */
 final class GroupBatches implements AutoCloseable {
 
-    /** Hears what became of each message, in the order of the request and on one thread. */
+    /** Receives the outcome of each message, in request order and on one thread. */
     interface Outcomes {
 
         void stored(OrderedMessage send, MessageId id, long queueOffset);
 
-        /** Its batch was refused, and no attempt has stored it. Alone, the message may be taken. */
+        /** Called if the message's batch was rejected and never stored. The message may succeed if it is sent alone. */
         void refused(OrderedMessage send, CallFailure why);
 
         void failed(OrderedMessage send, CallFailure why);
 
-        /** After the last one. */
+        /** Called after the last message's outcome. */
         void over();
     }
 
@@ -51,12 +51,12 @@ final class GroupBatches implements AutoCloseable {
     private final ProduceStreams streams;
     private final long producer;
 
-    /** One for all queues: numbers must rise, and may have gaps. */
+    /** One counter for all queues, since sequence numbers must increase but may have gaps. */
     private final AtomicLong sequence = new AtomicLong();
 
     private final AtomicInteger idCounter = new AtomicInteger();
 
-    /** @param producer what the cluster knows this one by; not 0 */
+    /** Creates a sender with the given nonzero producer ID. */
     GroupBatches(SendOrigin origin, long producer) {
         this.link = origin.link();
         this.codec = origin.options().compression();
@@ -65,9 +65,9 @@ final class GroupBatches implements AutoCloseable {
     }
 
     /**
-     * Without the lock of the lanes.
+     * Sends the messages of one request. Called without the lanes' lock.
      *
-     * @param queues over which the topic spreads its message groups
+     * @param queues the number of queues over which the topic distributes its message groups
      */
     void send(GroupLane lane, List<OrderedMessage> sends, int queues, long deadlineNanos, Outcomes outcomes) {
         Request request = new Request(sends, queues, outcomes);
@@ -93,7 +93,10 @@ final class GroupBatches implements AutoCloseable {
         private final Outcomes outcomes;
         private final Map<Integer, Batch> batches = new LinkedHashMap<>();
 
-        /** Batches without an outcome; hands those of the others over to the thread of the last one. */
+        /**
+         * The number of batches without an outcome. It also publishes their results to the thread that completes the
+         * last.
+         */
         private final AtomicInteger open = new AtomicInteger();
 
         Request(List<OrderedMessage> sends, int queues, Outcomes outcomes) {

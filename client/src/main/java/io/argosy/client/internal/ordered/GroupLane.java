@@ -4,31 +4,33 @@ import io.argosy.client.internal.send.Lane;
 import java.util.Comparator;
 import java.util.List;
 
-/** What waits for its turn to be sent to one broker group, in order. Guarded by the lock of {@link OrderedSender}. */
+/**
+ * A lane of messages that wait, in order, to be sent to one broker group. Guarded by the lock of {@link OrderedSender}.
+ */
 final class GroupLane extends Lane<OrderedMessage> {
 
     final OrderedTopic topic;
     final String brokerGroup;
-    /** Among the lanes of its topic to its broker group. */
+    /** The index of this lane among the topic's lanes to the same broker group. */
     final int number;
 
     long waitingBytes;
 
-    /** Over how many queues message groups are spread, as the last answer told; while 0, messages travel singly. */
+    /** The number of queues for message groups, from the last response. While it is 0, messages are not batched. */
     int groupQueues;
 
-    /** Something will look at it at a time. */
+    /** Whether a timer is scheduled to reconsider this lane. */
     boolean timerArmed;
 
-    /** A caller waits for everything that was accepted so far: what is here leaves without waiting for more. */
+    /** Whether the queued messages are sent without lingering, for example because a caller is flushing. */
     boolean hurries;
 
-    /** How often in a row the cluster could not take something; above 0 nothing leaves before the time. */
+    /** The number of consecutive requests that need a retry. While it is positive, the lane waits for its backoff. */
     int refusals;
 
     long againNanos;
 
-    /** The highest {@link OrderedMessage#sequence} that has left this lane. */
+    /** The highest {@link OrderedMessage#sequence} that this lane has sent. */
     long sentSequenceMax;
 
     GroupLane(OrderedTopic topic, String brokerGroup, int number) {
@@ -42,7 +44,7 @@ final class GroupLane extends Lane<OrderedMessage> {
         waitingBytes += send.sizeBytes;
     }
 
-    /** Before all that waits. */
+    /** Adds a message ahead of all queued messages. */
     void addFirst(OrderedMessage send) {
         waiting.addFirst(send);
         waitingBytes += send.sizeBytes;
@@ -64,7 +66,7 @@ final class GroupLane extends Lane<OrderedMessage> {
         return first;
     }
 
-    /** Takes away those that may go to any queue, the oldest first. */
+    /** Removes and returns the messages that may go to any queue, oldest first. */
     List<OrderedMessage> removeThoseThatGoAnywhere() {
         List<OrderedMessage> taken =
                 waiting.stream().filter(send -> send.goesAnywhere).toList();
@@ -73,7 +75,7 @@ final class GroupLane extends Lane<OrderedMessage> {
         return taken;
     }
 
-    /** How long a message would wait here, compared to other lanes. */
+    /** Returns a relative measure of how long a new message would wait in this lane. */
     int load() {
         return waiting.size() + (isBusy() ? 1 : 0);
     }

@@ -15,36 +15,36 @@ import io.argosy.wire.batch.BytesHash;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** One message on its way through a lane: what it says, its times, and the listener for its outcome. */
+/** A message that is queued or in flight in a lane, with its timestamps and the listener for its outcome. */
 final class OrderedMessage extends Sent {
 
-    /** What a message takes in a request beside its body and its attributes, about. */
+    /** The approximate size of a message in a request, excluding its body and attributes. */
     private static final int FRAME_BYTES = 256;
 
     final Message given;
-    /** 0 without a message group. */
+    /** The hash of the message group, or 0 if there is none. */
     final int groupHash;
 
     final int sizeBytes;
     private final Single single;
     private final @Nullable SendListener listener;
 
-    /** It asks for no queue, and has no message group. */
+    /** Whether the message requires no specific queue and has no message group. */
     boolean goesAnywhere;
 
-    /** Rises in the order in which the sender accepted its messages. */
+    /** A number that increases in the order in which the sender accepted its messages. */
     long sequence;
 
-    /** When it left first; counts if {@link #left}. */
+    /** The time at which the message was first sent. Valid only if {@link #left} is true. */
     long leftNanos;
 
     boolean left;
 
     /**
-     * Accepted.
+     * Creates an accepted message.
      *
-     * @param heldBytes what was taken from the send buffer for it
-     * @param flushing told when the message has its outcome
+     * @param heldBytes the send buffer space that was acquired for the message
+     * @param flushing the flush tracker to notify when the message has its outcome
      */
     OrderedMessage(
             Single single, @Nullable SendListener listener, int heldBytes, long deadlineNanos, Flushing flushing) {
@@ -59,7 +59,7 @@ final class OrderedMessage extends Sent {
         this.heldBytes = heldBytes;
     }
 
-    /** The message as it travels singly. Made without the lock; encoded only once it cannot be in a batch. */
+    /** The message in its unbatched form. Created outside the lock, and encoded only once it cannot be batched. */
     static final class Single {
 
         private final Message given;
@@ -71,7 +71,7 @@ final class OrderedMessage extends Sent {
         private QueueRef queue;
         private io.argosy.proto.v2.@Nullable Message encoded;
 
-        /** @param half whether the message belongs to a transaction */
+        /** Creates the unbatched form. {@code half} says whether the message belongs to a transaction. */
         Single(Message given, MessageId id, QueueRef queue, boolean half, String namespace, Instant born) {
             this.given = given;
             this.groupHash = BytesHash.ofTag(given.messageGroup().orElse(""));
@@ -96,7 +96,7 @@ final class OrderedMessage extends Sent {
         }
     }
 
-    /** Never again once it has travelled singly: only by that id would the cluster know a repetition. */
+    /** Returns false once the message has been encoded individually, because a retry must keep that message ID. */
     boolean fitsInBatch() {
         return single.encoded == null;
     }
@@ -105,7 +105,7 @@ final class OrderedMessage extends Sent {
         return single.encoded();
     }
 
-    /** While it is in no lane and no request. */
+    /** Changes the target queue. The message must not be in a lane or in flight. */
     void moveTo(QueueRef other) {
         single.queue = other;
         if (single.encoded != null) {

@@ -40,29 +40,29 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends messages with a message group, and those with a time or within a transaction that travel singly.
+ * Sends messages that have a message group, and the delayed and transactional messages that cannot be batched.
  *
- * <p>Each topic has a few lanes to each broker group. All messages of a message group take the same lane, and what the
- * cluster cannot take for now goes before all that came later: so their order holds, whatever fails.
+ * <p>Each topic has a few lanes per broker group. All messages of a message group use the same lane, and a retry goes
+ * ahead of all later messages, so their order is preserved across failures.
  *
- * <p>A lane begins with single messages. Once an answer has told how message groups are spread over queues, its
- * requests are compact batches ({@link GroupBatches}). If one fails, the next request has single messages again, each
- * of which gets its own answer. A lane has one request under way, so the order holds through every change of form.
+ * <p>A lane starts with individual messages. Once a response has reported how message groups map to queues, the lane
+ * sends compact batches ({@link GroupBatches}). If a batch fails, the next request uses individual messages again, so
+ * that each gets its own status. A lane has one request in flight, so switching formats preserves the order.
  *
- * <p>The cluster knows a repeated message by its id, but only for a minute. One that may have been stored is therefore
- * not tried for longer than {@link #REPEATABLE_NANOS}.
+ * <p>The cluster deduplicates individual messages by ID, but only for one minute. A message that may have been stored
+ * is therefore not retried for longer than {@link #REPEATABLE_NANOS}.
  */
 public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
 
-    /** What an accepted message costs in memory beside its bytes, roughly. */
+    /** The approximate memory overhead of an accepted message. */
     public static final int OVERHEAD_BYTES = 640;
 
     private static final long REPEATABLE_NANOS = TimeUnit.SECONDS.toNanos(50);
 
-    /** So much later than the first one's may the end of others in a request be: it then counts for all. */
+    /** The maximum spread of the deadlines in one request, whose messages all get the earliest deadline. */
     private static final long SHARED_END_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** Messages of a request. More would gain nothing, and make the others wait for their answer. */
+    /** The maximum number of messages per request. More would not add throughput, and would delay the response. */
     private static final int COUNT_MAX = 4096;
 
     /** How often a lane checks whether the older messages of a former broker group have finished. */
@@ -74,15 +74,15 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
     private final Map<String, OrderedTopic> topics = new ConcurrentHashMap<>();
     private final Deque<GroupLane> ready = new ArrayDeque<>();
 
-    /** By the number of the lane. */
+    /** The batch sender of each lane number. */
     private final List<GroupBatches> batches;
 
     private long accepted;
 
     /**
-     * Nothing happens before the first message.
+     * Creates a sender, which opens no stream before the first message.
      *
-     * @param producers draws numbers by which the cluster knows producers of compact batches
+     * @param producers supplies the producer IDs for compact batches
      */
     public OrderedSender(SendOrigin origin, MessageIdSource ids, LongSupplier producers) {
         super(origin);
@@ -95,7 +95,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
         begin();
     }
 
-    /** Whether the message cannot travel in a compact batch. */
+    /** Returns whether the message has a message group or a delivery time, and so cannot go into an ordinary batch. */
     public static boolean isFor(Message message) {
         return message.messageGroup().isPresent()
                 || message.deliverAt().isPresent()
@@ -110,12 +110,12 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
     }
 
     /**
-     * Takes a message.
+     * Queues a message.
      *
-     * @param route of its topic; counts for the first message
-     * @param half whether it belongs to a transaction
-     * @param heldBytes what the owner gave for it
-     * @throws CallFailure if it is not taken
+     * @param route the topic's route, which is used only for the topic's first message
+     * @param half whether the message belongs to a transaction
+     * @param heldBytes the send buffer space that was acquired for the message
+     * @throws CallFailure if the sender is closed or the topic has no queue for the message
      */
     public void add(Route route, Message message, boolean half, @Nullable SendListener listener, int heldBytes) {
         OrderedTopic known = topics.get(message.topic());
@@ -135,13 +135,13 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
             send.sequence = ++accepted;
             lane.add(send);
             topic.open++;
-            // If nothing else of the topic waits or is under way, there is no company to wait for.
+            // If the topic has nothing else queued or in flight, there is nothing to batch with.
             lane.hurries |= topic.open == 1;
             consider(lane);
         });
     }
 
-    // --- when something leaves
+    // --- Scheduling.
 
     @Override
     protected void makeReady(GroupLane lane) {
@@ -185,7 +185,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
         return !ready.isEmpty();
     }
 
-    /** Messages that leave together, and until when they are tried. */
+    /** The messages of one request, and the deadline of its retries. */
     private final class Request implements Departures.Request {
         private final GroupLane lane;
         private final List<OrderedMessage> sends;
@@ -199,13 +199,13 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
         private final List<OrderedMessage> over;
         private final List<Runnable> outcomes;
 
-        /** Set if it was given up because its broker group is down: where its messages can go. */
+        /** The failover queue, which is set if the request was abandoned because its broker group is down. */
         private Optional<QueueRef> instead = Optional.empty();
 
-        /** Above 0 if it is compact batches. */
+        /** The number of queues for message groups if the request uses compact batches, or otherwise 0. */
         private final int groupQueues;
 
-        /** What the next request of the lane may count on. */
+        /** The value of {@code groupQueues} for the lane's next request. */
         private int groupQueuesAfter;
 
         Request(GroupLane lane, List<OrderedMessage> sends, long sizeBytes, long deadlineNanos, int groupQueues) {
@@ -273,7 +273,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
         }
     }
 
-    /** They share their end, too: so those whose time is over much later wait for the next request. */
+    /** Builds the next request. Its messages share one deadline, so those with a much later deadline stay queued. */
     @Override
     public Departures.Request next() {
         GroupLane lane = ready.remove();
@@ -309,13 +309,13 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
         return new Request(lane, sends, sizeBytes, end, groupQueues);
     }
 
-    /** Until when the message may be tried if it leaves now. */
+    /** Returns the time until which the message may be retried if it is sent now. */
     private static long endNanos(OrderedMessage send, long now) {
         long repeatable = (send.left ? send.leftNanos : now) + REPEATABLE_NANOS;
         return repeatable - send.deadlineNanos < 0 ? repeatable : send.deadlineNanos;
     }
 
-    // --- requests
+    // --- Requests.
 
     private void leaveSingly(Request request) {
         SendMessageRequest.Builder message = SendMessageRequest.newBuilder();
@@ -359,7 +359,9 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
         return "sending to topic " + request.lane.topic.name;
     }
 
-    /** Each message has its own status; without any, the status of the whole request counts for all. */
+    /**
+     * Handles a response, which has one status per message. Without these, the overall status applies to all messages.
+     */
     private void answered(Request request, SendMessageResponse answer) {
         if (answer.getEntriesCount() != request.sends.size()) {
             boolean refused = !StatusCodes.isSuccess(answer.getStatus().getCode());
@@ -443,7 +445,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
                 .thenAccept(retry -> complete(request, retry));
     }
 
-    /** Under the lock. Queues the misrouted messages in the lanes that the current route gives them, or fails them. */
+    /** Moves the misrouted messages to their lanes in the current route, or fails them. Called with the lock held. */
     private void reroute(Request request, boolean retry) {
         Map<GroupLane, List<OrderedMessage>> moved = new LinkedHashMap<>();
         request.misrouted.forEach((send, failure) -> {
@@ -460,7 +462,9 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
         });
     }
 
-    /** Returns empty if the route has no queue for the message, or a later one of its message group may have left. */
+    /**
+     * Returns the message's new lane, or empty if it has no queue or a later message of its group may have been sent.
+     */
     private Optional<GroupLane> placeAgain(GroupLane from, OrderedMessage send) {
         QueueRef queue;
         try {
@@ -478,7 +482,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
         return Optional.of(to);
     }
 
-    /** The next request leaves before user code runs. */
+    /** Completes a request. The lane's next request is sent before user callbacks run. */
     private void complete(Request request, boolean retryMisrouted) {
         GroupLane lane = request.lane;
         List<OrderedMessage> dropped = new ArrayList<>(0);
@@ -511,7 +515,10 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
         fail(dropped, closedTooEarly());
     }
 
-    /** Under the lock. They have waited for longer than those that are there. */
+    /**
+     * Moves the messages without a specific queue to the front of another broker group's lane, since they are older.
+     * Called with the lock held.
+     */
     private void move(GroupLane from, QueueRef queue) {
         GroupLane to = from.topic.lane(0, queue.group());
         List<OrderedMessage> moved = from.removeThoseThatGoAnywhere();
@@ -522,7 +529,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
         consider(to);
     }
 
-    // --- ends
+    // --- Expiry, flush and close.
 
     @Override
     protected List<OrderedMessage> takeWaiting(Predicate<OrderedMessage> meant) {

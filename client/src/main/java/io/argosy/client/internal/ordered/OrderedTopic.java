@@ -18,15 +18,15 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Where messages of one topic go that leave by lanes. What is not final or volatile is guarded by the lock of
- * {@link OrderedSender}.
+ * Chooses the queue and lane for the ordered and unbatched messages of one topic. Fields that are neither final nor
+ * volatile are guarded by the lock of {@link OrderedSender}.
  */
 final class OrderedTopic {
 
-    /** Per broker group. More would make smaller requests, fewer would leave the cluster waiting for the next one. */
+    /** The number of lanes per broker group. More would give smaller requests; fewer would leave the cluster idle. */
     static final int LANES = 4;
 
-    /** A route, sorted out. */
+    /** A route, with its writable queues and their broker groups. */
     private record Places(Route route, List<Queue> queues, List<String> groups) {
 
         static Places of(Route route) {
@@ -43,24 +43,24 @@ final class OrderedTopic {
     private volatile Places places;
 
     /**
-     * Whose turn it is among the queues, for messages that may go to any. Moves on with each request, so that one holds
-     * messages for few queues: the cluster stores what goes to one queue as one entry.
+     * The round-robin position for messages that may go to any queue. It advances once per request, so that a request
+     * covers few queues: the cluster stores a request's messages for one queue as one log entry.
      */
     private volatile int turn;
 
     private final Map<String, List<GroupLane>> lanes = new HashMap<>();
 
-    /** Messages that were accepted and have no outcome yet. */
+    /** The number of accepted messages that have no outcome yet. */
     int open;
 
-    /** When the last request left. */
+    /** The time at which the last request was sent. */
     long departedNanos;
 
     /**
-     * Knows the route and no message yet.
+     * Creates the state of a topic without messages.
      *
-     * @param firstQueue whose turn it is first
-     * @param isDown whether a broker group cannot be reached
+     * @param firstQueue the initial round-robin position
+     * @param isDown tests whether a broker group is unreachable
      */
     OrderedTopic(Route route, int firstQueue, long nowNanos, Predicate<String> isDown) {
         this.name = route.topic();
@@ -76,7 +76,9 @@ final class OrderedTopic {
         }
     }
 
-    /** Without the lock: the message is encoded with its queue before its lane is known. */
+    /**
+     * Chooses the message's queue. Called without the lock, because the message is encoded before its lane is known.
+     */
     QueueRef place(Message message) {
         Places now = places;
         List<Queue> queues = now.queues;
@@ -100,7 +102,7 @@ final class OrderedTopic {
         return new QueueRef(queue.topic(), queue.group(), queue.queueId());
     }
 
-    /** Where messages go instead, if the broker group cannot be reached and another one can. Without the lock. */
+    /** Returns a queue in a reachable broker group, if the given group is unreachable. Called without the lock. */
     Optional<QueueRef> insteadOf(String brokerGroup) {
         Places now = places;
         if (now.queues.isEmpty() || !isDown.test(brokerGroup)) {
@@ -109,7 +111,7 @@ final class OrderedTopic {
         return Optional.of(ref(next(now))).filter(queue -> !isDown.test(queue.group()));
     }
 
-    /** Passes over broker groups that cannot be reached, unless that is all of them. */
+    /** Returns the next queue round-robin. Skips unreachable broker groups, unless all of them are unreachable. */
     private Queue next(Places now) {
         int first = turn;
         for (int i = 0; i < now.queues.size() && now.groups.size() > 1; i++) {
@@ -122,8 +124,8 @@ final class OrderedTopic {
     }
 
     /**
-     * The broker group of a message group: the one with the highest number for it. So the same for all producers, and
-     * when broker groups come or go, only message groups of these move.
+     * Chooses a message group's broker group by rendezvous hashing. All producers thus agree, and adding or removing a
+     * broker group moves only the message groups of that broker group.
      */
     static String home(String messageGroup, List<String> brokerGroups) {
         String best = brokerGroups.get(0);
@@ -144,10 +146,10 @@ final class OrderedTopic {
     }
 
     /**
-     * Under the lock. A message group always has the same lane; others take the one where the least waits. Lanes are
-     * chosen as queues are, so that they share few queues, or none: that makes the largest batches.
+     * Chooses a lane, with the lock held. A message group always uses the same lane; other messages use the least
+     * loaded one. Lanes use the same hash as queues, so they share few or no queues, which gives the largest batches.
      *
-     * @param groupHash 0 without a message group
+     * @param groupHash the hash of the message group, or 0 if there is none
      */
     GroupLane lane(int groupHash, String brokerGroup) {
         List<GroupLane> all = lanes.computeIfAbsent(brokerGroup, group -> {
@@ -170,8 +172,8 @@ final class OrderedTopic {
     }
 
     /**
-     * Under the lock. Returns whether a broker group that is up but no longer in the route has unfinished messages in
-     * the lane of the same number. Those are older, and move to this lane if the broker group rejects them.
+     * Returns whether a broker group that is up but no longer in the route has unfinished messages in the lane of the
+     * same number. Those messages are older, and move to this lane if they are rejected. Called with the lock held.
      */
     boolean awaitsFormerLane(GroupLane lane) {
         List<String> current = places.route.groups();
@@ -188,12 +190,12 @@ final class OrderedTopic {
         return false;
     }
 
-    /** Under the lock. */
+    /** Returns all lanes. Called with the lock held. */
     Stream<GroupLane> lanes() {
         return lanes.values().stream().flatMap(List::stream);
     }
 
-    /** Under the lock: a request leaves. */
+    /** Records that a request was sent. Called with the lock held. */
     @SuppressWarnings("NonAtomicVolatileUpdate")
     void departed(long nowNanos) {
         departedNanos = nowNanos;

@@ -1,7 +1,8 @@
 /**
- * Sends in lanes that keep their order whatever fails: messages with a message group, in compact batches where the
- * cluster takes those, and single messages in the form of official clients. Not an API. All others go by
- * {@code internal.batch}.
+ * The producer's ordered path: {@link io.argosy.client.internal.ordered.OrderedSender} sends through lanes that
+ * preserve order across failures. Messages with a message group go in compact batches where the cluster supports that,
+ * and other messages go individually, in the format of the RocketMQ gRPC clients. Ordinary messages use
+ * {@code internal.batch}. Not a public API.
  */
 @NullMarked
 package io.argosy.client.internal.ordered;

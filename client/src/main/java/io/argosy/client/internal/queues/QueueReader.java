@@ -3,15 +3,15 @@ package io.argosy.client.internal.queues;
 import io.argosy.client.QueueRef;
 import java.util.OptionalLong;
 
-/** Reads queues ahead for a consumer. Thread-safe. */
+/** Prefetches queues for a pull consumer. Thread-safe. */
 public interface QueueReader {
 
-    /** Reads the queue from the offset on, also if it is read already. */
+    /** Starts reading the queue at the offset, or restarts it there if it is already being read. */
     void begin(QueueRef queue, long offset);
 
-    /** Reads the queue no more. Returns the offset after what was polled; empty if it was not read. */
+    /** Stops reading the queue. Returns the offset after the last polled message, or empty if it was not being read. */
     OptionalLong end(QueueRef queue);
 
-    /** Lets a poll that waits look up. */
+    /** Wakes a blocked poll, so that it rechecks its conditions. */
     void wake();
 }

@@ -30,60 +30,63 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What one member of a consumer group reads of a topic in one broker group. It asks the leader again and again, and is
- * answered when it is to read other queues. Thread-safe; takes the consumer's lock while it holds its own, never the
- * other way round.
+ * One consumer's queue assignment for one topic in one broker group. It long-polls the leader, which responds when the
+ * assignment changes. Thread-safe; it takes the consumer's lock while holding its own, never the reverse.
  *
- * <p>A queue that others are to read is put down by the thread that polls: only there is it known that the application
- * has finished what it got. The leader hears of it once the offset is committed.
+ * <p>A revoked queue is released by the polling thread, because only that thread knows that the application has
+ * finished the polled messages. The leader is notified after the offset is committed.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete at the end of a chain takes both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
 public final class SharedClaim {
 
     private static final Logger log = LoggerFactory.getLogger(SharedClaim.class);
 
-    /** For how long the leader waits for news before it answers. */
+    /** How long the leader waits for an assignment change before it responds. */
     static final Duration WAIT = Duration.ofSeconds(2);
 
-    /** Since the last question that was answered. The leader gives the queues to others 2 s later. */
+    /** The lease, counted from the sending of the last answered request. The leader reassigns the queues 2 s later. */
     static final Duration LEASE = Duration.ofSeconds(8);
 
     private static final Duration ANSWER_PATIENCE = WAIT.plusSeconds(1);
     private static final Duration GOOD_BYE = Duration.ofSeconds(1);
     private static final long SOON_MILLIS = 20;
     private static final long BUSY_MILLIS = 100;
-    /** While queues are being put down, and after a refusal. */
+    /** The delay between requests while queues are being released, and after a rejection. */
     private static final long AGAIN_MILLIS = 1_000;
 
-    /** What reads the queues. */
+    /** The consumer that reads the assigned queues. */
     interface Reading {
 
         void begin(QueueRef queue, long offset);
 
-        /** Reads it no more. Returns the offset after what was polled; empty if it was not read. */
+        /** Stops reading the queue. Returns the offset after the last polled message, or empty if it was not read. */
         OptionalLong end(QueueRef queue);
 
-        /** There is something for {@link #leaving}, {@link #arrived} or {@link #problem}. */
+        /** Signals that {@link #leaving}, {@link #arrived} or {@link #problem} has something to return. */
         void changed();
 
-        /** Whether the application still polls. */
+        /** Returns whether the application is still polling. */
         boolean isPolled();
     }
 
     /**
-     * @param member unique in the group
-     * @param group of consumers
-     * @param sequence of its questions: one that comes late changes nothing
+     * A member of a consumer group.
+     *
+     * @param member the member's ID, which is unique within the consumer group
+     * @param group the consumer group
+     * @param sequence the counter that numbers the member's requests, so that the leader ignores late ones
      */
     public record Member(String member, String group, ShareStrategy strategy, AtomicLong sequence) {}
 
+    /** The state of a held queue. The package documentation lists the transitions. */
     private enum State {
+        /** The queue is assigned to this member. */
         MINE,
-        /** Others are to read it. */
+        /** The leader has assigned the queue to another member. */
         UNWANTED,
-        /** The application finishes it. */
+        /** The application is finishing the queue's polled messages. */
         ENDING,
-        /** It is being committed. */
+        /** Reading has stopped, and the offset is being committed. */
         ENDED
     }
 
@@ -91,7 +94,7 @@ public final class SharedClaim {
         private final QueueRef queue;
         private State state = State.MINE;
         private boolean read;
-        /** The application has heard of it. */
+        /** Whether the application has been notified of the assignment. */
         private boolean told;
 
         Hold(QueueRef queue) {
@@ -113,13 +116,13 @@ public final class SharedClaim {
     private final Set<QueueRef> lost = new HashSet<>();
     private CompletableFuture<Void> puttingDown = CompletableFuture.allOf();
     private @Nullable ServerStream<ShareQueuesRequest, ShareQueuesResponse> call;
-    /** Of the question or pause that counts now: what comes for an older one is ignored. */
+    /** The number of the current request or pause. Events with an older number are ignored. */
     private int turn;
 
     private volatile long leaseEndNanos;
     private @Nullable CallFailure problem;
     private String reported = "";
-    /** All that is held is to be put down, and nothing more is taken. */
+    /** Whether the member is leaving, so that it releases all queues and accepts no new ones. */
     private boolean going;
 
     private boolean gone;
@@ -144,9 +147,9 @@ public final class SharedClaim {
     }
 
     /**
-     * Asks for the first time, and goes on asking whatever comes of it.
+     * Sends the first request, and keeps polling the leader whatever its result.
      *
-     * @return fails if a server refused; one that cannot be reached is asked later
+     * @return a future that fails if a server rejected the request; an unreachable server is retried later
      */
     synchronized CompletableFuture<Void> begin() {
         int mine = ++turn;
@@ -183,7 +186,7 @@ public final class SharedClaim {
                 ShareQueuesResponse::getStatus);
     }
 
-    // --- Questions. Under the lock, but for what calls back.
+    // --- Requests to the leader. Called with the lock held, except for the callbacks.
 
     private ShareQueuesRequest.Builder question(Duration wait) {
         return ShareQueuesRequest.newBuilder()
@@ -265,7 +268,7 @@ public final class SharedClaim {
         }
     }
 
-    /** @return when to ask again */
+    /** Applies the leader's assignment, and returns the delay in milliseconds before the next request. */
     private long take(Set<Integer> mine) {
         for (Hold hold : holds.values()) {
             if (hold.state == State.MINE || hold.state == State.UNWANTED) {
@@ -293,7 +296,7 @@ public final class SharedClaim {
         link.afterNanos(Math.max(0, nanos - link.nanoTime()), this::checkLease);
     }
 
-    // --- Queues that come.
+    // --- Assigned queues.
 
     private void lookUp(Hold hold) {
         offsets.next(hold.queue).whenComplete((offset, failure) -> found(hold, offset, failure));
@@ -309,7 +312,7 @@ public final class SharedClaim {
             return;
         }
         hold.read = true;
-        // Before the first message can be polled: the application hears of the queue first.
+        // Signal first, so that the application is notified of the queue before it can poll a message from it.
         reading.changed();
         reading.begin(hold.queue, offset);
     }
@@ -324,7 +327,7 @@ public final class SharedClaim {
         return hold.equals(holds.get(hold.queue.queueId()));
     }
 
-    /** Queues that are read since the last call. */
+    /** Returns the queues that were newly assigned since the last call. */
     synchronized Set<QueueRef> arrived() {
         Set<QueueRef> arrived = new HashSet<>();
         for (Hold hold : holds.values()) {
@@ -336,14 +339,14 @@ public final class SharedClaim {
         return arrived;
     }
 
-    // --- Queues that go.
+    // --- Revoked queues.
 
-    /** All queues go, and then the member: {@link #leaving} and {@link #leave} come next. */
+    /** Starts leaving the group, which revokes all queues. Call {@link #leaving} and {@link #leave} next. */
     synchronized void go() {
         going = true;
     }
 
-    /** Queues that the application is to finish: {@link #putDown} comes next. Some may be lost already. */
+    /** Returns the revoked queues, some of which may already be lost. Call {@link #putDown} once they are finished. */
     synchronized Set<QueueRef> leaving() {
         Set<QueueRef> leaving = new HashSet<>(lost);
         lost.clear();
@@ -359,9 +362,9 @@ public final class SharedClaim {
     }
 
     /**
-     * Reads those no more that are leaving, commits them, then tells the leader.
+     * Stops reading the revoked queues, commits their offsets, and then notifies the leader.
      *
-     * @param finished whether what was polled of them counts as read
+     * @param finished whether the messages polled from these queues count as processed
      */
     synchronized CompletableFuture<Void> putDown(boolean finished) {
         List<Hold> ended = holds.values().stream()
@@ -384,7 +387,7 @@ public final class SharedClaim {
         return puttingDown;
     }
 
-    /** Not after the lease: another member may have committed what comes later. */
+    /** Commits only until the lease expires, after which another member may have committed a later offset. */
     private CompletableFuture<?> commit(QueueRef queue, long offset) {
         Duration left = Duration.ofNanos(Math.max(1, leaseEndNanos - link.nanoTime()));
         return offsets.commit(queue, offset, left).handle((done, failure) -> {
@@ -406,7 +409,7 @@ public final class SharedClaim {
         }
     }
 
-    /** An answer that is under way does not count: the leader goes by what it is told last. */
+    /** Replaces the request in flight with a new one, because the leader acts on the latest request. */
     private void askNow() {
         if (call != null) {
             call.cancel();
@@ -415,7 +418,7 @@ public final class SharedClaim {
         askAfter(0);
     }
 
-    /** Puts down the rest and says good-bye, so that others get the queues at once. Never fails. */
+    /** Releases the remaining queues and leaves the group, so that they are reassigned immediately. Never fails. */
     CompletableFuture<Boolean> leave(boolean finished) {
         go();
         Set<QueueRef> unused = leaving();
@@ -437,7 +440,7 @@ public final class SharedClaim {
         return ask(question(Duration.ZERO).setLeaving(true), GOOD_BYE);
     }
 
-    /** Gives up what others may be reading soon, because the leader has not answered for so long. */
+    /** Drops all queues if the lease has expired, because the leader is about to assign them to other members. */
     void checkLease() {
         if (link.nanoTime() - leaseEndNanos >= 0) {
             lapse();
@@ -466,7 +469,7 @@ public final class SharedClaim {
         askNow();
     }
 
-    /** Why a server refused, once for each reason. */
+    /** Returns and clears the latest rejection. Each distinct reason is reported once. */
     synchronized Optional<CallFailure> problem() {
         Optional<CallFailure> found = Optional.ofNullable(problem);
         problem = null;

@@ -21,9 +21,7 @@ import java.time.Instant;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * Offsets that all members of a consumer group see: what was committed, and where queues begin and end. Thread-safe.
- */
+/** The RPCs that commit and read a consumer group's offsets, and look up the offsets of a queue. Thread-safe. */
 public final class SharedOffsets {
 
     private final ClusterLink link;
@@ -36,7 +34,7 @@ public final class SharedOffsets {
         this.group = group;
     }
 
-    /** As long as a call may take that several servers are asked for. */
+    /** Returns the timeout of an offset request, which allows attempts on several servers. */
     public Duration patience() {
         return link.settings().requestTimeout().multipliedBy(3);
     }
@@ -56,7 +54,7 @@ public final class SharedOffsets {
                 UpdateOffsetResponse::getStatus);
     }
 
-    /** Empty if the group never committed one. */
+    /** Returns the committed offset, or empty if the consumer group has never committed one. */
     public CompletableFuture<OptionalLong> committed(QueueRef queue) {
         CompletableFuture<GetOffsetResponse> answer = new CompletableFuture<>();
         String what = "reading the committed offset of " + queue;
@@ -79,7 +77,7 @@ public final class SharedOffsets {
         });
     }
 
-    /** @param time only for the policy that asks for one */
+    /** Looks up an offset of the queue. The time is used only with the TIMESTAMP policy. */
     public CompletableFuture<Long> query(QueueRef queue, QueryOffsetPolicy policy, Instant time) {
         QueryOffsetRequest.Builder request =
                 QueryOffsetRequest.newBuilder().setMessageQueue(proto(queue)).setQueryOffsetPolicy(policy);
@@ -99,7 +97,7 @@ public final class SharedOffsets {
                 .thenApply(QueryOffsetResponse::getOffset);
     }
 
-    /** Where the next reader of the group begins: at what was committed, unless that has been deleted. */
+    /** Returns the offset at which to resume: the committed offset, or the oldest retained one if that is higher. */
     public CompletableFuture<Long> next(QueueRef queue) {
         return committed(queue)
                 .thenCombine(

@@ -25,15 +25,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The topics that a consumer shares with others of its group: a {@link SharedClaim} for each broker group that has
- * queues of one. Thread-safe, but one thread polls.
+ * The subscriptions of a pull consumer, with one {@link SharedClaim} per topic and broker group. Thread-safe, but only
+ * one thread may poll.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete at the end of a chain takes both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
 public final class SharedTopics {
 
     private static final Logger log = LoggerFactory.getLogger(SharedTopics.class);
 
-    /** An application that has stopped polling must not keep queues from others for ever. */
+    /** The maximum time between polls, so that a stalled application cannot keep its queues forever. */
     static final Duration POLL_PAUSE_MAX = Duration.ofMinutes(5);
 
     private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(3);
@@ -51,14 +51,18 @@ public final class SharedTopics {
 
     private final Set<String> topics = ConcurrentHashMap.newKeySet();
     private final Map<Place, SharedClaim> claims = new ConcurrentHashMap<>();
-    /** The first message of each queue that the last poll returned: whether it was read is not known yet. */
+    /** The first offset per queue of the last poll's messages, which are not yet known to be processed. */
     private final Map<QueueRef, Long> unfinished = new ConcurrentHashMap<>();
 
     private final AtomicBoolean changed = new AtomicBoolean();
     private volatile boolean polling;
     private volatile long polledNanos;
 
-    /** @param joined told of broker groups from which queues may come */
+    /**
+     * Creates an empty set of subscriptions.
+     *
+     * @param joined called with each broker group that may assign queues to this consumer
+     */
     public SharedTopics(
             ClusterLink link,
             ClientIdentity identity,
@@ -82,14 +86,16 @@ public final class SharedTopics {
         return topics;
     }
 
-    /** @throws IllegalStateException if the cluster assigns the queues of the topic */
+    /** Throws an {@link IllegalStateException} if the topic is subscribed, so that the cluster assigns its queues. */
     public void requireOwn(String topic) {
         if (topics.contains(topic)) {
             throw new IllegalStateException("topic " + topic + " is subscribed: the cluster assigns its queues");
         }
     }
 
-    /** Fails if the topic is not known or a server refuses; a broker group that cannot be reached joins later. */
+    /**
+     * Subscribes to a topic. Fails if it is unknown or a server rejects; unreachable broker groups are joined later.
+     */
     public CompletableFuture<Void> subscribe(String topic) {
         if (!topics.add(topic)) {
             return CompletableFuture.allOf();
@@ -100,13 +106,13 @@ public final class SharedTopics {
                         claim(route).stream().map(SharedClaim::begin).toArray(CompletableFuture<?>[]::new)));
         return subscribed.whenComplete((done, failure) -> {
             if (failure != null) {
-                // Nothing was told to the application yet.
+                // The application has not been notified of any queue yet.
                 drop(topic).forEach(claim -> claim.leave(false));
             }
         });
     }
 
-    /** Broker groups that hold queues of the topic and were not asked yet. */
+    /** Creates and returns the assignments for the route's broker groups that have none yet. */
     private List<SharedClaim> claim(Route route) {
         List<SharedClaim> added = new ArrayList<>();
         for (String brokerGroup : route.groups()) {
@@ -120,7 +126,7 @@ public final class SharedTopics {
         return added;
     }
 
-    /** A topic may get queues in another broker group. */
+    /** Joins the broker groups in which a subscribed topic has gained queues. */
     private void follow(Route route) {
         boolean begun = claims.keySet().stream().anyMatch(place -> place.topic.equals(route.topic()));
         if (begun && topics.contains(route.topic())) {
@@ -134,23 +140,23 @@ public final class SharedTopics {
         }
     }
 
-    // --- On the thread that polls.
+    // --- Called on the polling thread.
 
-    /** What earlier polls returned counts as read. */
+    /** Starts a poll. The messages that earlier polls returned now count as processed. */
     public void pollBegins() {
         unfinished.clear();
         polling = true;
         claims.values().forEach(SharedClaim::checkLease);
     }
 
-    /** The application works on these now. */
+    /** Records the messages that the application is about to process. */
     public void returned(List<ReceivedMessage> messages) {
         if (!topics.isEmpty()) {
             messages.forEach(message -> unfinished.putIfAbsent(message.queue(), message.queueOffset()));
         }
     }
 
-    /** The application says that it has read everything. */
+    /** Records that the application has committed all polled messages. */
     public void committed() {
         unfinished.clear();
     }
@@ -160,16 +166,15 @@ public final class SharedTopics {
         polling = false;
     }
 
-    /** Whether {@link #handOver} has something to do. */
+    /** Returns whether {@link #handOver} has work to do. */
     public boolean hasChanged() {
         return changed.get();
     }
 
     /**
-     * Tells the application what has changed, and puts down what others are to read. Must not be called with the
-     * consumer's lock.
+     * Calls the rebalance listener and releases the revoked queues. Must not be called with the consumer's lock held.
      *
-     * @throws CallFailure if a server refused to assign queues
+     * @throws CallFailure if a server rejected the assignment request
      */
     public void handOver() {
         if (!changed.getAndSet(false)) {
@@ -185,7 +190,7 @@ public final class SharedTopics {
                 claim.putDown(finished);
             }
             if (!finished) {
-                changed.set(true); // The rest is still to be told.
+                changed.set(true); // The remaining changes must still be reported.
             }
         }
         Set<QueueRef> arrived = new HashSet<>();
@@ -196,7 +201,7 @@ public final class SharedTopics {
         for (SharedClaim claim : all) {
             Optional<CallFailure> problem = claim.problem();
             if (problem.isPresent()) {
-                changed.set(true); // There may be others.
+                changed.set(true); // Other assignments may have failed too.
                 throw problem.get();
             }
         }
@@ -221,7 +226,7 @@ public final class SharedTopics {
         leave(all);
     }
 
-    /** Forgets the topic. Its claims go on until they have left. */
+    /** Removes the topic, and returns its assignments, which stay active until they have left the group. */
     private List<SharedClaim> drop(String topic) {
         topics.remove(topic);
         List<SharedClaim> dropped = new ArrayList<>();

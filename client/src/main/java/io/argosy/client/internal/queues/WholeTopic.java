@@ -18,11 +18,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * A topic of which all queues are read: also those that it gets later, so that none of their messages is skipped.
- * Thread-safe.
- */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete at the end of a chain takes both outcomes.
+/** Keeps all queues of a topic assigned, including those added later, so that no message is skipped. Thread-safe. */
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
 public final class WholeTopic {
 
     private static final Logger log = LoggerFactory.getLogger(WholeTopic.class);
@@ -33,23 +30,26 @@ public final class WholeTopic {
     private volatile @Nullable Route followed;
 
     /**
-     * @param start tells at which offset a new queue begins
-     * @param begin reads a queue from the offset on; must not block if {@code start} answers on a network thread
+     * Creates a tracker that knows no queue yet.
+     *
+     * @param start returns the start offset of a new queue
+     * @param begin starts reading a queue at an offset; it must not block if {@code start} completes on a network
+     *     thread
      */
     public WholeTopic(Function<QueueRef, CompletableFuture<Long>> start, ObjLongConsumer<QueueRef> begin) {
         this.start = start;
         this.begin = begin;
     }
 
-    /** Whether there is nothing to do for the route. Most are the same again, and may have 50,000 queues. */
+    /** Returns whether the route is already applied. Most routes are unchanged, and one may have 50,000 queues. */
     boolean follows(Route route) {
         return route.equals(followed) && known.size() == route.queues().size();
     }
 
     /**
-     * Reads the queues of the route. Once all of them are read, others are given up if their broker group is down.
+     * Starts reading the route's queues. After that, drops the queues outside the route whose broker group is down.
      *
-     * @param end reads a queue no more
+     * @param end stops reading a queue
      */
     void follow(Route route, Predicate<String> isDown, Consumer<QueueRef> end) {
         followed = route;
@@ -65,17 +65,17 @@ public final class WholeTopic {
         });
     }
 
-    /** These are read already. */
+    /** Records queues that are already being read. */
     public void add(Collection<QueueRef> queues) {
         known.addAll(queues);
     }
 
-    /** Reads those that are new; one that cannot be read yet is new again the next time. */
+    /** Starts reading the new queues. A queue that cannot be read yet is retried on the next call. */
     public void follow(Collection<QueueRef> queues) {
         beginNew(queues);
     }
 
-    /** @return fails if one cannot be read yet */
+    /** Starts reading the new queues. The future fails if one of them cannot be read yet. */
     private CompletableFuture<Void> beginNew(Collection<QueueRef> queues) {
         List<CompletableFuture<Long>> begun = new ArrayList<>();
         for (QueueRef queue : queues) {

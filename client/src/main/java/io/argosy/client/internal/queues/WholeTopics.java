@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ObjLongConsumer;
 
-/** Topics of which a consumer reads all queues, as their routes tell them. */
+/** Follows the routes of the topics whose queues are all assigned to one pull consumer. */
 public final class WholeTopics {
 
     private final ClusterLink link;
@@ -23,15 +23,18 @@ public final class WholeTopics {
     private final Consumer<Route> routes = this::follow;
     private final Map<String, WholeTopic> topics = new ConcurrentHashMap<>();
 
-    /** Queues that were given up: their broker group may only be dead, and come back. */
+    /** The positions of dropped queues, which are kept because their broker group may recover. */
     private final Map<QueueRef, Stopped> stopped = new ConcurrentHashMap<>();
 
     private record Stopped(ByteString groupUuid, long position) {}
 
     /**
-     * @param start tells at which offset a new queue begins
-     * @param begin reads a queue from the offset on; must not block
-     * @param end reads a queue no more, because routes have lost its broker group, and tells its position; must not block
+     * Starts following routes.
+     *
+     * @param start returns the start offset of a new queue
+     * @param begin starts reading a queue at an offset; it must not block
+     * @param end stops reading a queue whose broker group has left the route, and returns its position; it must not
+     *     block
      */
     public WholeTopics(
             ClusterLink link,
@@ -45,14 +48,14 @@ public final class WholeTopics {
         link.onRoute(routes);
     }
 
-    /** @param queues are read already */
+    /** Starts tracking a topic, whose given queues are already being read. */
     public void add(String topic, Collection<QueueRef> queues) {
         stopped.keySet().removeIf(queue -> queue.topic().equals(topic));
         topics.computeIfAbsent(topic, first -> new WholeTopic(this::start, this::begin))
                 .add(queues);
     }
 
-    /** A position means nothing in a new broker group of the same name. */
+    /** Resumes a dropped queue at its position, unless its broker group was replaced by a new one of the same name. */
     private CompletableFuture<Long> start(QueueRef queue) {
         Stopped before = stopped.get(queue);
         if (before == null) {

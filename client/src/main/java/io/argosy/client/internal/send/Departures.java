@@ -5,16 +5,16 @@ import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Bounds what one producer has under way, in compact batches and in single messages together, and lets both take turns.
- * Each may always have one request under way, if need be beyond the bound: requests to a broker group that is down keep
- * their places for as long as they are tried, and would stop the other kind.
+ * Limits one producer's requests in flight, and serves its senders round-robin. Each sender may always have one request
+ * in flight, even above the limit. Otherwise, requests that are being retried against a failed broker group would
+ * occupy all slots and block the other senders.
  *
- * <p>One lock guards this and the state of both. It is held for a few list operations; network calls and user code run
- * outside it.
+ * <p>One lock guards this object and the state of all senders. It is held only for a few list operations; network calls
+ * and user code run outside it.
  */
 public final class Departures {
 
-    /** What leaves together, once the lock is released. */
+    /** A request that is sent after the lock is released. */
     public interface Request {
 
         long sizeBytes();
@@ -22,16 +22,16 @@ public final class Departures {
         void leave();
     }
 
-    /** What forms requests. Called under the lock alone. */
+    /** A sender that builds requests. Its methods are called only with the lock held. */
     public interface Source {
 
         boolean hasReady();
 
-        /** Only if {@link #hasReady}. */
+        /** Builds the next request. May be called only if {@link #hasReady} is true. */
         Request next();
     }
 
-    /** Through which the requests of one source leave. */
+    /** A source, with its number of requests in flight. */
     private static final class Gate {
         private final Source source;
         private int requests;
@@ -68,7 +68,7 @@ public final class Departures {
         }
     }
 
-    /** What may leave now, of all sources; under the lock. */
+    /** Returns the requests of all sources that may be sent now. Called with the lock held. */
     public List<Request> takeReady() {
         List<Request> leaving = List.of();
         while (turnToReady()) {
@@ -98,17 +98,17 @@ public final class Departures {
         return false;
     }
 
-    /** Outside the lock. */
+    /** Sends the requests. Must be called without the lock. */
     public static void leave(List<Request> requests) {
         requests.forEach(Request::leave);
     }
 
-    /** A part of a request has its answer; under the lock. */
+    /** Releases the bytes of a completed part of a request. Called with the lock held. */
     public void answered(long partBytes) {
         bytes -= partBytes;
     }
 
-    /** All parts of a request have their answers; under the lock. */
+    /** Releases a request's slot once all its parts have completed. Called with the lock held. */
     public void ended(Source source) {
         requests--;
         for (Gate gate : gates) {

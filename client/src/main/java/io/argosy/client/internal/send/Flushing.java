@@ -3,18 +3,15 @@ package io.argosy.client.internal.send;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * Counts the messages that were accepted between two flushes; a caller may wait until the last one is done.
- * Thread-safe.
- */
+/** Counts the unfinished sends accepted between two flushes, so that a flush can wait for them. Thread-safe. */
 public final class Flushing {
 
-    /** One more than there are messages, until no others come. */
+    /** The number of unfinished sends, plus one until {@link #complete} is called. */
     private final AtomicInteger open = new AtomicInteger(1);
 
     private final CompletableFuture<Void> done = new CompletableFuture<>();
 
-    /** Before {@link #complete}. */
+    /** Counts a new send. Must be called before {@link #complete}. */
     void began() {
         open.incrementAndGet();
     }
@@ -25,7 +22,7 @@ public final class Flushing {
         }
     }
 
-    /** No others come. */
+    /** Declares that no more sends will be added. */
     void complete() {
         ended();
     }

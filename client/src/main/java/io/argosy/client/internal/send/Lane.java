@@ -3,17 +3,17 @@ package io.argosy.client.internal.send;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** What waits for its turn to be sent, in order. Guarded by the lock of {@link Departures}. */
+/** A FIFO queue of pending sends with at most one request in flight. Guarded by the lock of {@link Departures}. */
 public class Lane<M> {
 
     public enum State {
-        /** Nothing waits, nothing is under way. */
+        /** No request is in flight or ready. In an ordered lane, messages may be waiting for a timer. */
         IDLE,
-        /** Something waits for company, or for a time. */
+        /** Messages are waiting for the linger time, so that a larger batch can form. */
         LINGERING,
-        /** Something waits for its turn. */
+        /** Messages are ready, and wait for a free in-flight slot. */
         READY,
-        /** A request is under way; the next waits for its end, which is what keeps the order. */
+        /** A request is in flight. The next one waits for it to complete, which preserves the order. */
         IN_FLIGHT
     }
 

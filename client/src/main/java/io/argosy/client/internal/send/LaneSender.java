@@ -11,20 +11,20 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 
 /**
- * Sends what waits in lanes. A lane has at most one request under way: if the first of two failed and the second did
- * not, the order would be lost. Throughput comes from company: what arrives while a request is under way leaves
- * together.
+ * The base class of the senders that drain lanes. A lane has at most one request in flight, because order would be lost
+ * if the first of two requests failed and the second succeeded. Throughput comes from batching: messages that arrive
+ * while a request is in flight share the next request.
  *
- * <p>All under the lock of {@link Departures}, not in a queue with a thread of its own: a hand-over to another thread
- * would cost each synchronous send more.
+ * <p>The state is guarded by the lock of {@link Departures}. There is no sender thread, because a hand-off to another
+ * thread would add latency to every synchronous send.
  *
- * @param <M> what waits in a lane: one message or several
+ * @param <M> the element of a lane, which is one message or a batch
  */
 public abstract class LaneSender<M extends Sent, L extends Lane<M>> implements Departures.Source {
 
     /**
-     * For so long a message waits for a broker group that is down, if it may go to another one. A group that is back by
-     * then knows the repetition; another one does not.
+     * How long a message waits for a broker group that is down before it fails over. The original group would
+     * deduplicate the retry if it recovers in time; another group cannot.
      */
     protected static final long STRANDED_NANOS = Duration.ofSeconds(2).toNanos();
 
@@ -41,7 +41,7 @@ public abstract class LaneSender<M extends Sent, L extends Lane<M>> implements D
 
     protected Flushing flushing = new Flushing();
     protected boolean closed;
-    /** When it was last looked for what is late. */
+    /** The time of the last check for expired sends. */
     protected long sweptNanos;
 
     private CompletableFuture<Void> flushed = CompletableFuture.completedFuture(null);
@@ -60,31 +60,28 @@ public abstract class LaneSender<M extends Sent, L extends Lane<M>> implements D
         this.sweptNanos = link.nanoTime();
     }
 
-    /** Once it is whole. */
+    /** Starts the expiry timer and registers this sender. Subclasses call this at the end of their constructor. */
     protected final void begin() {
         stopSweep = link.every(Duration.ofNanos(tenthNanos / 2).plusMillis(1), this::failLate);
         departures.join(this);
     }
 
-    /** Until what waits there leaves in any case; not above 0 if it leaves now. */
+    /** Returns the time until the lane's messages must be sent, or at most 0 if they are due now. */
     protected abstract long leftNanos(L lane);
 
-    /** It waits for its turn. */
+    /** Marks the lane as ready, so that it is sent when an in-flight slot is free. */
     protected abstract void makeReady(L lane);
 
-    /** It is considered again after that time, or earlier. */
+    /** Arranges for the lane to be reconsidered after the given time at the latest. */
     protected abstract void linger(L lane, long nanos);
 
-    /** Lets everything leave without waiting for company. */
+    /** Makes all queued messages ready without lingering. */
     protected abstract void hurry();
 
-    /**
-     * Takes away those that have not left and are meant, the oldest first; a younger one in a lane waits for the older
-     * ones.
-     */
+    /** Removes and returns the unsent elements that match, oldest first. A lane's scan stops at its first non-match. */
     protected abstract List<M> takeWaiting(Predicate<M> meant);
 
-    /** Does it under the lock; then what is ready leaves. */
+    /** Runs the change with the lock held, and then sends the requests that are ready. */
     protected final void change(Runnable change) {
         List<Departures.Request> leaving;
         lock.lock();
@@ -103,7 +100,7 @@ public abstract class LaneSender<M extends Sent, L extends Lane<M>> implements D
         }
     }
 
-    /** Moves the lane on if what waits there may leave. */
+    /** Marks the lane as ready if its messages are due, or otherwise lets it linger. */
     protected final void consider(L lane) {
         if (lane.isBusy() || lane.waiting.isEmpty()) {
             return;
@@ -124,7 +121,7 @@ public abstract class LaneSender<M extends Sent, L extends Lane<M>> implements D
         owner.release(bytes);
     }
 
-    /** After the next request has left: user code may take its time. */
+    /** Runs the user callbacks. Called after the next request has been sent, because user code may be slow. */
     protected final void tell(List<M> sends, Runnable outcomes) {
         try {
             Callbacks.run(outcomes);
@@ -142,8 +139,8 @@ public abstract class LaneSender<M extends Sent, L extends Lane<M>> implements D
     }
 
     /**
-     * What has not left ends in the last tenth of its time: if it left so late, it would reach the cluster and fail
-     * nevertheless, and under overload that would be all.
+     * Fails the unsent messages that are in the last tenth of their delivery timeout. Sent that late, they would reach
+     * the cluster and still time out, and under overload this would happen to every message.
      */
     private void failLate() {
         List<M> late;
@@ -163,7 +160,7 @@ public abstract class LaneSender<M extends Sent, L extends Lane<M>> implements D
                                 + " reached or is too slow"));
     }
 
-    /** Completes when everything accepted so far has succeeded or failed; lets it leave without waiting for company. */
+    /** Sends all accepted messages without lingering. The future completes when each has succeeded or failed. */
     public final CompletableFuture<Void> flush() {
         List<Departures.Request> leaving;
         CompletableFuture<Void> all;
@@ -184,7 +181,7 @@ public abstract class LaneSender<M extends Sent, L extends Lane<M>> implements D
         return all;
     }
 
-    /** Takes nothing more; what has not left by now fails. What is under way ends by itself. */
+    /** Stops accepting messages, and fails those that are unsent. Requests in flight complete normally. */
     public void close() {
         List<M> dropped;
         lock.lock();

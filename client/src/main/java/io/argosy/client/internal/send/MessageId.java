@@ -2,11 +2,7 @@ package io.argosy.client.internal.send;
 
 import io.argosy.wire.batch.MessageIds;
 
-/**
- * What a message is known by.
- *
- * @param producer see {@link MessageIds}
- */
+/** The components of a message ID, which {@link MessageIds} formats as text. */
 public record MessageId(long producer, int seconds, int counter) {
 
     @Override

@@ -4,18 +4,17 @@ import io.argosy.wire.batch.MessageIds;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * Gives the messages of one producer their ids, but for those in compact batches. The cluster tells repetitions by
- * them.
- */
+/** Generates the IDs of a producer's unbatched messages, by which the cluster deduplicates retries. */
 public final class MessageIdSource {
 
     private final long producer;
     private final AtomicInteger counter;
 
     /**
-     * @param producer what the ids begin with; nothing else may use it
-     * @param first where they begin to count
+     * Creates a generator.
+     *
+     * @param producer the prefix of the IDs, which no other generator may use
+     * @param first the initial value of the counter
      */
     public MessageIdSource(long producer, int first) {
         this.producer = producer;

@@ -4,7 +4,7 @@ import io.argosy.client.internal.CallFailure;
 import io.argosy.proto.v2.Code;
 import io.argosy.wire.name.ShownName;
 
-/** Why a message has no queue to go to. */
+/** Creates the failures for a message whose topic has no writable queue, or lacks the requested one. */
 public final class MissingQueue {
 
     private MissingQueue() {}

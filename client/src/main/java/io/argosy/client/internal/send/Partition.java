@@ -5,19 +5,22 @@ import java.nio.charset.StandardCharsets;
 import java.util.OptionalInt;
 import java.util.zip.CRC32;
 
-/** The queue of a partition key: CRC-32 of its UTF-8 bytes, modulo the number of queues. The same in every language. */
+/**
+ * Maps a partition key to a queue: the CRC-32 of its UTF-8 bytes, modulo the queue count. Clients in every language use
+ * this function.
+ */
 public final class Partition {
 
     private Partition() {}
 
-    /** Which queue the message asks for, by its number or by its key; empty if it may go to any. */
+    /** Returns the queue index that the message requires, by index or by key, or empty if it may go to any queue. */
     public static OptionalInt of(Message message, int queues) {
         return message.partitionKey().isPresent() && message.queueIndex().isEmpty()
                 ? OptionalInt.of(of(message.partitionKey().get(), queues))
                 : message.queueIndex();
     }
 
-    /** Whether the message may go to any queue. */
+    /** Returns whether the message may go to any queue. */
     public static boolean isAny(Message message) {
         return message.partitionKey().isEmpty() && message.queueIndex().isEmpty();
     }

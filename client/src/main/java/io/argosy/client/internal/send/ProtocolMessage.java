@@ -12,15 +12,15 @@ import io.argosy.proto.v2.SystemProperties;
 import java.time.Instant;
 import java.util.Optional;
 
-/** A message as official clients send it. */
+/** Encodes a message in the protobuf format of the RocketMQ gRPC clients. */
 public final class ProtocolMessage {
 
-    /** The queue of messages for which the cluster chooses it. */
+    /** The queue ID that lets the broker choose the queue. */
     public static final int CHOSEN_THERE = -1;
 
     private ProtocolMessage() {}
 
-    /** @param half whether the message belongs to a transaction */
+    /** Encodes a message. {@code half} says whether it belongs to a transaction. */
     public static io.argosy.proto.v2.Message of(
             Message message, MessageId id, QueueRef queue, boolean half, String namespace, Instant now) {
         Optional<Instant> due =

@@ -3,7 +3,7 @@ package io.argosy.client.internal.send;
 import io.argosy.wire.batch.BodyCodec;
 import java.time.Duration;
 
-/** A producer's bounds and times; see its builder. */
+/** A producer's limits and timeouts, which {@code Producer.Builder} documents. */
 public record SendOptions(
         Duration linger,
         int batchBytesMax,

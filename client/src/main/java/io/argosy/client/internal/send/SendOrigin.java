@@ -4,10 +4,10 @@ import io.argosy.client.internal.ClientIdentity;
 import io.argosy.client.internal.ClusterLink;
 
 /**
- * What the ways in which one producer sends have in common.
+ * The state that all senders of one producer share.
  *
- * @param firstQueue whose turn it is first in each topic; if all began at 0, many short-lived producers would fill it
- *     alone
+ * @param firstQueue the queue to try first in each topic; if all producers began at 0, short-lived ones would overload
+ *     it
  */
 public record SendOrigin(
         ClusterLink link,

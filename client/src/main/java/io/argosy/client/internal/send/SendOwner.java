@@ -5,24 +5,24 @@ import io.argosy.client.QueueRef;
 import io.argosy.client.SendReceipt;
 import io.argosy.client.internal.CallFailure;
 
-/** The producer for which messages are sent: gives them room, and makes what users hear of them. Thread-safe. */
+/** The producer as its senders see it: it owns the send buffer, and creates receipts and exceptions. Thread-safe. */
 public interface SendOwner {
 
-    /** Takes back room of messages that have their outcome. */
+    /** Releases the buffer space of completed messages. */
     void release(long sizeBytes);
 
     /**
-     * Says that a message is stored.
+     * Creates the receipt of a stored message.
      *
-     * @param queueOffset -1 if it has none, or if it is not known
-     * @param recallHandle empty if it does not wait for its time
-     * @param transactionId empty if it belongs to none
+     * @param queueOffset the offset, or -1 if the message has none or it is unknown
+     * @param recallHandle the recall handle, or empty if the message is not delayed
+     * @param transactionId the transaction ID, or empty if the message is not transactional
      */
     SendReceipt receipt(MessageId id, QueueRef queue, long queueOffset, String recallHandle, String transactionId);
 
-    /** Says that a message of a compact batch is stored, and waits. */
+    /** Creates the receipt of a delayed or transactional message that was stored in a compact batch. */
     SendReceipt receipt(MessageId id, QueueRef queue, Ticket ticket);
 
-    /** Says why one or more messages are not stored. */
+    /** Converts a failure to the exception that the application sees. */
     ArgosyException exception(CallFailure failure);
 }

@@ -6,23 +6,23 @@ import io.argosy.client.internal.CallFailure;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What waits in a lane, one message or several, and has an outcome in any case. */
+/** A message or batch that a producer has accepted into a lane. It always ends with an outcome. */
 public abstract class Sent {
 
     private static final Logger log = LoggerFactory.getLogger(Sent.class);
 
     public final long deadlineNanos;
 
-    /** Told when it has its outcome. */
+    /** The flush tracker that is notified of the outcome. */
     final Flushing flushing;
 
-    /** What was taken from the send buffer for it. */
+    /** The send buffer space that this send holds. */
     protected long heldBytes;
 
-    /** Whether the cluster may have it already. */
+    /** Whether an earlier attempt may have stored this send. */
     public boolean maybeStored;
 
-    /** How often it was retried because its route was stale. */
+    /** The number of retries caused by a stale route. */
     public int routeRetries;
 
     protected Sent(long deadlineNanos, Flushing flushing) {
@@ -33,7 +33,7 @@ public abstract class Sent {
 
     protected abstract void failed(SendOwner owner, ArgosyException failure);
 
-    /** What its listeners hear: that the last attempt did nothing says nothing of earlier ones. */
+    /** Returns the exception to report, which is an unknown outcome if an earlier attempt may have stored the send. */
     protected final ArgosyException told(SendOwner owner, ArgosyException failure) {
         return maybeStored && (failure.retryable() || failure instanceof ArgosyException.Refused)
                 ? owner.exception(new CallFailure(
@@ -43,7 +43,7 @@ public abstract class Sent {
                 : failure;
     }
 
-    /** Whatever a listener does with its outcome, the others are to hear of theirs. */
+    /** Runs a listener and logs its exception, so that the other listeners still get their outcomes. */
     protected static void tell(QueueRef queue, Runnable outcome) {
         try {
             outcome.run();

@@ -3,8 +3,8 @@ package io.argosy.client.internal.send;
 import io.argosy.wire.batch.CompactBatch;
 
 /**
- * By which its broker group knows a message that came in a compact batch, and waits.
+ * Identifies, within its broker group, a delayed or transactional message that was sent in a compact batch.
  *
- * @param dueMillis when it is delivered; {@link CompactBatch#HALF} if it belongs to a transaction
+ * @param dueMillis the delivery time, or {@link CompactBatch#HALF} for a transactional message
  */
 public record Ticket(int topicId, long number, long dueMillis) {}
