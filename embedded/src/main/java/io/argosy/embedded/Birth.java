@@ -14,12 +14,12 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes a broker group of replicas that run in this process. */
+/** Bootstraps a broker group from replicas that run in this process. */
 final class Birth {
 
     private static final Logger log = LoggerFactory.getLogger(Birth.class);
 
-    /** On a busy machine replicas in one process take long to answer each other for the first time. */
+    /** The total timeout. On a busy machine, the first responses between replicas in one process are slow. */
     private static final Duration BIRTH_TIMEOUT = Duration.ofMinutes(2);
 
     private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(30);
@@ -27,7 +27,7 @@ final class Birth {
 
     private Birth() {}
 
-    /** Creates the group if the folder is new, or finishes that if an earlier start was stopped in the middle. */
+    /** Bootstraps the group if the directory is new, or completes a bootstrap that an earlier start left unfinished. */
     static void create(List<RaftNode> replicas) {
         long without = replicas.stream()
                 .filter(replica -> replica.status().groupUuid().isEmpty())
@@ -47,10 +47,9 @@ final class Birth {
     }
 
     /**
-     * Tries again until the time is over, once at least: it does no harm, and first answers between replicas may come
-     * late.
+     * Tries at least once, and retries until the timeout. Retries are harmless, and first responses may be slow.
      *
-     * @param bootstrap as {@link RaftNode#bootstrap}
+     * @param bootstrap starts one attempt, like {@link RaftNode#bootstrap}
      */
     static void create(Supplier<CompletableFuture<UUID>> bootstrap, Duration timeout) {
         long endNanos = System.nanoTime() + timeout.toNanos();

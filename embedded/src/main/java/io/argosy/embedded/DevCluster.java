@@ -28,19 +28,22 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** One name server and three replicas in this process, and perhaps further broker groups; for developers and tests. */
+/**
+ * A cluster in this process for development and tests: one name server, a broker group of three replicas, and
+ * optionally more broker groups.
+ */
 public final class DevCluster implements AutoCloseable {
 
     public static final int GROUPS_MAX = 9;
 
-    /** So often other processes may be faster to take ports that were free. */
+    /** The number of attempts to start, because another process may bind a port after it was found free. */
     private static final int PORT_ATTEMPTS = 20;
 
-    /** The Raft settings that differ between the two uses. */
+    /** The use of the cluster, which determines its Raft settings. */
     private enum Purpose {
-        /** Three logs share a developer's disk: segments of the usual size would be mostly empty. */
+        /** Uses smaller segments, because three logs share one disk and default-size segments would be mostly empty. */
         DEVELOPMENT(64L << 20),
-        /** A new segment is preallocated with zeros, and most tests fill none. */
+        /** Uses very small segments, because each is preallocated with zeros and most tests fill none. */
         TESTS(8L << 20);
 
         private final long segmentBytes;
@@ -66,14 +69,14 @@ public final class DevCluster implements AutoCloseable {
             RaftConfig.Limits.DEFAULT.readerThreads(),
             RaftConfig.Limits.DEFAULT.catchupBytesPerSecond());
 
-    /** All its servers are of this version. */
+    /** Requires TLS between servers, which is safe because all of them run this version. */
     private static final Encryption ENCRYPTION = new Encryption(Optional.empty(), TlsUse.REQUIRED);
 
     /**
-     * Where clients, operators and metrics find the cluster; its replicas talk on loopback.
+     * The hosts for the client, admin and metrics ports. Replicas always communicate over loopback.
      *
-     * @param listen address of this machine, or one that stands for all of them
-     * @param advertised what clients are told to connect to
+     * @param listen the local address to bind, or a wildcard address
+     * @param advertised the host that clients are told to connect to
      */
     public record Hosts(String listen, String advertised) {
 
@@ -81,12 +84,12 @@ public final class DevCluster implements AutoCloseable {
 
         private static final Set<String> ALL = Set.of("0.0.0.0", "::");
 
-        /** @param advertised null: the address that it listens on, and loopback if that is all of them */
+        /** Returns the hosts. A null advertised host means the listen address, or loopback if that is a wildcard. */
         public static Hosts of(String listen, @Nullable String advertised) {
             return new Hosts(listen, advertised != null ? advertised : ALL.contains(listen) ? LOOPBACK.listen : listen);
         }
 
-        /** As this process reaches it. */
+        /** Returns the host under which this process reaches the cluster. */
         private String here() {
             return ALL.contains(listen) ? LOOPBACK.listen : listen;
         }
@@ -104,21 +107,21 @@ public final class DevCluster implements AutoCloseable {
     private final DevPorts ports;
     private final Hosts hosts;
     private final Lifecycle lifecycle;
-    /** By number, from 1. */
+    /** The broker groups in order; group 1 has index 0. */
     private final List<Replicas> groups = new ArrayList<>();
 
     private final Replicas replicas;
 
-    /** As {@link #start(Path, DevPorts, Hosts)}, on loopback. */
+    /** Like {@link #start(Path, DevPorts, Hosts)}, on loopback. */
     public static DevCluster start(Path folder, DevPorts ports) {
         return start(folder, ports, Hosts.LOOPBACK);
     }
 
     /**
-     * Starts everything, and creates the group if the folder is new. Returns before a leader is elected. One replica
-     * that breaks ends the process: a cluster that limps on would hide the fault.
+     * Starts all servers, and bootstraps the broker groups if the directory is new. Returns before a leader is elected.
+     * A replica failure halts the process, because a degraded cluster would hide the fault.
      *
-     * @throws StartException with what to do about it; nothing is left running
+     * @throws StartException if the cluster cannot start; no server is left running
      */
     public static DevCluster start(Path folder, DevPorts ports, Hosts hosts) {
         return Lifecycle.start(
@@ -126,18 +129,19 @@ public final class DevCluster implements AutoCloseable {
     }
 
     /**
-     * Starts a cluster for tests, on loopback, on ports that it claims and with relaxed timing. Returns before a leader is elected.
+     * Starts a cluster for tests on loopback, with claimed ports and relaxed timeouts. Returns before a leader is
+     * elected.
      *
-     * @param folder a new one
-     * @param chosen those of the free ports that it takes
-     * @param failure hears of a replica that cannot go on
-     * @throws StartException with what to do about it; nothing is left running
+     * @param folder a new data directory
+     * @param chosen selects the ports to use, given a block of free ports
+     * @param failure called when a replica fails fatally
+     * @throws StartException if the cluster cannot start; no server is left running
      */
     public static DevCluster startOnFreePorts(Path folder, UnaryOperator<DevPorts> chosen, FailureHook failure) {
         return startOnFreePorts(folder, chosen, Hosts.LOOPBACK, failure);
     }
 
-    /** As {@link #startOnFreePorts(Path, UnaryOperator, FailureHook)}, on the given hosts. */
+    /** Like {@link #startOnFreePorts(Path, UnaryOperator, FailureHook)}, on the given hosts. */
     public static DevCluster startOnFreePorts(
             Path folder, UnaryOperator<DevPorts> chosen, Hosts hosts, FailureHook failure) {
         for (int attempt = 1; ; attempt++) {
@@ -181,7 +185,7 @@ public final class DevCluster implements AutoCloseable {
         return "g" + group;
     }
 
-    /** The highest number of a broker group that has its data in the folder; 1 for a new one. */
+    /** Returns the highest number of a broker group that has data in the directory, or 1 for a new directory. */
     public static int groupsIn(Path folder) {
         return IntStream.rangeClosed(2, GROUPS_MAX)
                 .filter(group -> Files.isDirectory(folder.resolve(name(group))))
@@ -189,12 +193,12 @@ public final class DevCluster implements AutoCloseable {
                 .orElse(1);
     }
 
-    /** Names of its broker groups that belong to the cluster. */
+    /** Returns the names of the broker groups that are members of the cluster. */
     public List<String> servingGroups() {
         return names(false);
     }
 
-    /** Names of those that were removed from it: they start, and name servers never tell of them. */
+    /** Returns the names of the removed broker groups, which still start but which name servers do not advertise. */
     public List<String> removedGroups() {
         return names(true);
     }
@@ -252,7 +256,7 @@ public final class DevCluster implements AutoCloseable {
         return file;
     }
 
-    /** The replicas of its first broker group: to kill and restart them, and to let time pass. */
+    /** Returns the replicas of the first broker group, to kill or restart them or to advance their clock. */
     public Replicas replicas() {
         return replicas;
     }
@@ -260,7 +264,7 @@ public final class DevCluster implements AutoCloseable {
     /**
      * Waits until clients can use every broker group; see {@link ClusterReadiness}.
      *
-     * @throws IllegalStateException if that takes minutes
+     * @throws IllegalStateException if a broker group is not ready within two minutes
      */
     public DevCluster awaitReady() {
         groups.forEach(Replicas::awaitReady);
@@ -275,12 +279,12 @@ public final class DevCluster implements AutoCloseable {
         return secretFile;
     }
 
-    /** For this process. */
+    /** Returns the name server's address for clients in this process. */
     public String endpoints() {
         return new HostPort(hosts.here(), ports.namesrv()).toString();
     }
 
-    /** For clients elsewhere. */
+    /** Returns the name server's address for clients on other hosts. */
     public String advertisedEndpoints() {
         return hosts.advertised(ports.namesrvAt(0)).toString();
     }
@@ -289,7 +293,7 @@ public final class DevCluster implements AutoCloseable {
         return hosts.advertised();
     }
 
-    /** Stops in reverse order; each part makes durable what it has. */
+    /** Stops the servers in reverse start order. Each flushes its data to disk. */
     @Override
     public void close() {
         lifecycle.close();

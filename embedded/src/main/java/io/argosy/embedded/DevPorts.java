@@ -14,11 +14,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Ports of a development cluster on loopback.
+ * The ports of a development cluster.
  *
- * @param namesrv for clients of the name server; the next two are for registration and health
- * @param replicas for clients of each replica; the next three are for peers, admin and health
- * @param groups how many broker groups there are: the further ones have one replica each, and their ports follow
+ * @param namesrv the name server's client port; the next two are its registration and health ports
+ * @param replicas the client port of each replica; the next three are its peer, admin and health ports
+ * @param groups the number of broker groups; each additional group has one replica, whose ports follow the others
  */
 public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
 
@@ -35,7 +35,7 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
         replicas = List.copyOf(replicas);
     }
 
-    /** Of one broker group. */
+    /** Creates the ports of a cluster with one broker group. */
     public DevPorts(int namesrv, List<Integer> replicas) {
         this(namesrv, replicas, 1);
     }
@@ -44,13 +44,13 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
         return new DevPorts(namesrv, replicas, count);
     }
 
-    /** Those of one broker group, from 1. */
+    /** Returns the ports of one broker group. Groups are numbered from 1. */
     public DevPorts ofGroup(int group) {
         return new DevPorts(
                 namesrv, group == 1 ? replicas : List.of(replicas.get(replicas.size() - 1) + (group - 1) * STEP));
     }
 
-    /** The ports that tutorials use. */
+    /** Returns the default ports, which the tutorials use. */
     public static DevPorts usual() {
         return new DevPorts(
                 NAMESRV_DEFAULT, List.of(REPLICA_DEFAULT, REPLICA_DEFAULT + STEP, REPLICA_DEFAULT + 2 * STEP));
@@ -61,9 +61,9 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
     }
 
     /**
-     * A block for so many broker groups that is free now, and that no {@link PortClaim} has.
+     * Returns a block of ports for the given number of broker groups that is currently free and unclaimed.
      *
-     * @throws StartException if there is none
+     * @throws StartException if there is no such block
      */
     public static DevPorts free(int groups) {
         try (PortClaim claim = PortClaim.take(groups)) {
@@ -71,12 +71,12 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
         }
     }
 
-    /** The same with the first replica alone, which starts faster. */
+    /** Returns these ports with only the first replica, for a cluster that starts faster. */
     public DevPorts alone() {
         return new DevPorts(namesrv, replicas.subList(0, 1), groups);
     }
 
-    /** Looks no further than the first that is taken: a look keeps a replica that restarts from binding its port. */
+    /** Stops at the first port in use, because probing a port can prevent a restarting replica from binding it. */
     public boolean areFree() {
         return all().allMatch(DevPorts::isFree);
     }
@@ -85,7 +85,7 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
         return all().filter(port -> !isFree(port)).boxed().toList();
     }
 
-    /** The highest port of the cluster. */
+    /** Returns the highest port of the cluster. */
     int last() {
         return all().max().orElseThrow();
     }
@@ -115,7 +115,7 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
         }
     }
 
-    /** Of the console, after those of the name server. */
+    /** Returns the console's port, which follows the name server's ports. */
     public int console() {
         return namesrv + PORTS_OF_NAMESRV;
     }
@@ -124,7 +124,7 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
         return new HostPort(LOOPBACK, namesrv + offset);
     }
 
-    /** By replica id, from 1. */
+    /** Returns the addresses by replica ID, starting at 1. */
     public SortedMap<Integer, ReplicaAddresses> addresses() {
         SortedMap<Integer, ReplicaAddresses> addresses = new TreeMap<>();
         for (int i = 0; i < replicas.size(); i++) {

@@ -7,22 +7,22 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Waits for what servers in this process do by themselves. */
+/** Polls until the servers in this process reach a condition. */
 final class Patience {
 
-    /** Enough for a machine that is very busy. */
+    /** The timeout, which is long enough for a very busy machine. */
     static final Duration MAX = Duration.ofMinutes(2);
 
     private static final long LOOK_AGAIN_MILLIS = 10;
 
     private Patience() {}
 
-    /** As {@link #await}, for a condition. */
+    /** Like {@link #await}, for a boolean condition. */
     static void until(String what, BooleanSupplier condition) {
         await(what, () -> Optional.of(condition.getAsBoolean()).filter(holds -> holds));
     }
 
-    /** As {@link #await}, until the check reports no problem. A timeout names the last problem. */
+    /** Like {@link #await}, until the check reports no problem. The timeout error names the last problem. */
     static void untilNoProblem(Supplier<Optional<String>> check) {
         AtomicReference<String> last = new AtomicReference<>("");
         await(() -> "the cluster to be ready (" + last.get() + ")", () -> {
@@ -33,9 +33,9 @@ final class Patience {
     }
 
     /**
-     * Looks until there is a result.
+     * Polls until there is a result.
      *
-     * @param what is waited for, in words
+     * @param what a description of the awaited event, for the error message
      * @throws IllegalStateException after {@link #MAX}, or if the thread is interrupted
      */
     static <T> T await(String what, Supplier<Optional<T>> look) {

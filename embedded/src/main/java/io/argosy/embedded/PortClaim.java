@@ -10,18 +10,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A block of ports that other claims pass over, in all processes of the machine, also while its servers are dead or not
- * started yet. The claim is one more port of the block, which stays bound: so it ends with its process.
+ * Reserves a block of ports against other claims in all processes on the machine, even while its servers are not
+ * running. The claim keeps one marker port of the block bound, so it ends with its process.
  */
 public final class PortClaim implements AutoCloseable {
 
-    /** Below the range from which operating systems draw ports for outgoing connections. */
+    /** The start of the search range, which lies below the operating system's ephemeral ports. */
     private static final int SEARCH_FROM = 18081;
 
     private static final int SEARCH_TO = 32000;
     private static final int BLOCK = 50;
 
-    /** Between the ports of the name server and those of the first replica. */
+    /** The offset of the marker port, between the ports of the name server and those of the first replica. */
     private static final int SIGN = 9;
 
     private final DevPorts ports;
@@ -32,14 +32,14 @@ public final class PortClaim implements AutoCloseable {
     }
 
     /**
-     * Claims ports that are free now, for so many broker groups. More than two groups take several adjacent blocks.
+     * Claims free ports for the given number of broker groups. More than two groups take several adjacent blocks.
      *
-     * @throws StartException if there are none
+     * @throws StartException if there is no free block
      */
     public static PortClaim take(int groups) {
         for (int base = SEARCH_FROM; base < SEARCH_TO; base += BLOCK) {
             PortClaim claim = new PortClaim(DevPorts.from(base).withGroups(groups));
-            // The signs first: probing a port keeps a restarting replica of another claim from binding it.
+            // Bind the markers first: probing a port can prevent another claim's restarting replica from binding it.
             if (claim.bindSigns() && claim.ports.areFree()) {
                 return claim;
             }

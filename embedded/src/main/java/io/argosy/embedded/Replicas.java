@@ -22,16 +22,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 
 /**
- * The replicas of one broker group in this process, and their time. Thread-safe: one thing happens after the other, so
- * that no replica is asked while it is being killed. Wrong arguments are an {@link IllegalArgumentException}; what
- * cannot be done now is an {@link IllegalStateException}.
+ * Controls the replicas of one broker group in this process, and their clock. Thread-safe: operations are serialized,
+ * so no replica is queried while it is being killed. Invalid arguments cause an {@link IllegalArgumentException}, and
+ * operations that are currently impossible an {@link IllegalStateException}.
  */
 public final class Replicas implements AutoCloseable {
 
-    /** Message ids have room for the seconds of little more than a century. */
+    /** The limit for advancing the clock, because the timestamp in a message ID covers little more than a century. */
     private static final Duration PASSED_MAX = Duration.ofDays(50 * 365);
 
-    /** @param killed what fails in a replica from then on is no failure */
+    /** A running replica. Once {@code killed} is set, its failures are ignored. */
     private record Running(Broker broker, AtomicBoolean killed) {}
 
     private final SortedMap<Integer, BrokerConfig> configs = new TreeMap<>();
@@ -48,7 +48,7 @@ public final class Replicas implements AutoCloseable {
         this.failure = failure;
     }
 
-    /** Starts all, and creates their group if it is new. */
+    /** Starts all replicas, and bootstraps their broker group if it is new. */
     synchronized void begin() {
         configs.keySet().forEach(this::run);
         Birth.create(running.values().stream().map(each -> each.broker.node()).toList());
@@ -72,7 +72,7 @@ public final class Replicas implements AutoCloseable {
                         "there is no replica " + id + ": choose one of " + configs.keySet()));
     }
 
-    /** One that runs. */
+    /** Returns the broker of a running replica. */
     public synchronized Broker broker(int id) {
         return running(id).broker;
     }
@@ -83,17 +83,19 @@ public final class Replicas implements AutoCloseable {
                         new IllegalStateException("replica " + id + " is stopped: start(" + id + ") restarts it"));
     }
 
-    /** Whether their group was removed from the cluster. After a crash they know it only once they have a leader. */
+    /**
+     * Returns whether the broker group was removed from the cluster. After a crash, this is known only with a leader.
+     */
     synchronized boolean areRemoved() {
         return running.values().stream().anyMatch(each -> each.broker.isRemoved());
     }
 
-    /** The ids of those that were killed, and not started since. */
+    /** Returns the IDs of the replicas that were killed and not restarted. */
     public synchronized List<Integer> dead() {
         return configs.keySet().stream().filter(id -> !running.containsKey(id)).toList();
     }
 
-    /** The id of the leader; waits for an election. */
+    /** Returns the ID of the leader, waiting for an election if necessary. */
     public synchronized int leader() {
         return awaitLeader("a leader", broker -> true);
     }
@@ -123,7 +125,7 @@ public final class Replicas implements AutoCloseable {
         return count > configs.size() / 2;
     }
 
-    /** Ends a replica as a crash does. Its data stays. */
+    /** Stops a replica abruptly, as a crash would. Its data is kept. */
     public synchronized void kill(int id) {
         Running replica = running(id);
         replica.killed.set(true);
@@ -144,9 +146,10 @@ public final class Replicas implements AutoCloseable {
     }
 
     /**
-     * Starts a dead replica on its data. If a majority runs then, waits until it has caught up and clients can use the group.
+     * Restarts a killed replica with its data. If a majority is then running, waits until the replica has caught up and
+     * clients can use the broker group.
      *
-     * @throws StartException if another process has taken its ports meanwhile
+     * @throws StartException if another process has taken its ports in the meantime
      */
     public synchronized void start(int id) {
         if (running.containsKey(id)) {
@@ -159,7 +162,7 @@ public final class Replicas implements AutoCloseable {
         }
     }
 
-    /** Waits until all that run have applied what is committed now. */
+    /** Waits until all running replicas have applied the entries that are committed now. */
     synchronized void awaitCaughtUp() {
         long commitIndex = broker(leader()).node().status().commitIndex();
         awaitLeader(
@@ -186,8 +189,8 @@ public final class Replicas implements AutoCloseable {
     }
 
     /**
-     * Lets so much time pass at once, in whole milliseconds; see {@link Broker#pass}. Returns when delayed messages
-     * that are due by then are in their queues, and those past their retention are deleted.
+     * Advances the clock by the given time, truncated to milliseconds; see {@link Broker#pass}. Returns once the
+     * delayed messages that became due are in their queues, and messages past their retention are deleted.
      */
     public synchronized void pass(Duration time) {
         if (time.isNegative()) {
@@ -199,19 +202,19 @@ public final class Replicas implements AutoCloseable {
         }
         leader();
         Duration whole = Duration.ofMillis(time.toMillis());
-        // First, or a listener would get what is due and read the time before it.
+        // Advance this clock first, or a listener could receive a due message and still read the earlier time.
         passed = passed.plus(whole);
         running.values().forEach(each -> each.broker.pass(whole));
         Instant now = clock().instant();
         awaitLeader("what is due at " + now, leader -> leader.doWhatIsDue(now));
     }
 
-    /** All that {@link #pass} has added. */
+    /** Returns the total time by which {@link #pass} has advanced the clock. */
     public Duration passed() {
         return passed;
     }
 
-    /** The time of day in the group. */
+    /** Returns the broker group's wall clock. */
     public InstantSource clock() {
         return () -> Instant.now().plus(passed);
     }
@@ -222,14 +225,14 @@ public final class Replicas implements AutoCloseable {
         }
     }
 
-    /** Nothing that is waited for would come. */
+    /** Throws if a replica has failed, because an awaited condition would then never hold. */
     private void requireWhole() {
         broken.ifPresent(cause -> {
             throw new IllegalStateException("a replica has failed: " + cause, cause);
         });
     }
 
-    /** Stops those that run, the last one first; each makes durable what it has. */
+    /** Stops the running replicas in reverse order. Each flushes its data to disk. */
     @Override
     public synchronized void close() {
         closed = true;

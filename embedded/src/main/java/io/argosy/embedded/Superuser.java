@@ -23,19 +23,19 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
-/** The first user of a new cluster, who may do everything: the admin client needs one. Access control stays off. */
+/** The first user of a new cluster, with all permissions, which the admin API needs. Access control stays disabled. */
 public record Superuser(String name, String secret) {
 
     private static final int ANSWER_BYTES_MAX = 1 << 20;
 
-    /** An election came between. */
+    /** The transient errors that a leader election causes. */
     private static final Set<AdminCode> PASSING =
             Set.of(AdminCode.ADMIN_CODE_NO_LEADER, AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME);
 
     /**
-     * Creates it with a random secret. Returns when all replicas know it.
+     * Creates the user with a random secret, and returns once all replicas have applied the change.
      *
-     * @param replicas of a cluster that is ready, and has no users yet
+     * @param replicas the replicas of a ready cluster that has no users yet
      */
     public static Superuser create(String name, Replicas replicas) {
         Superuser user = new Superuser(name, UUID.randomUUID().toString());
@@ -68,7 +68,7 @@ public record Superuser(String name, String secret) {
         return user;
     }
 
-    /** A repetition is answered as outdated, which is as good: there is no other writer. */
+    /** Sends the settings. A retry may be answered as outdated, which also means success, since nobody else writes. */
     private static boolean isStored(ReplaceSettingsRequest request, ManagedChannel channel) {
         AdminStatus status = AdminGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(Patience.MAX.toMillis(), TimeUnit.MILLISECONDS)
@@ -88,7 +88,7 @@ public record Superuser(String name, String secret) {
         }
     }
 
-    /** Without the secret. */
+    /** Returns the name only, so that the secret is never logged. */
     @Override
     public String toString() {
         return name;

@@ -1,9 +1,9 @@
 /**
- * A whole cluster in one process, for {@code argosy dev} and for tests. {@link io.argosy.embedded.DevCluster} starts
- * it; its {@link io.argosy.embedded.Replicas} die, restart and let time pass.
+ * A complete cluster in one process, for {@code argosy dev} and for tests. {@link io.argosy.embedded.DevCluster} starts
+ * it, and {@link io.argosy.embedded.Replicas} kills and restarts replicas and advances their clock.
  *
- * <p>It knows the servers alone. {@code argosy-test} packs it with relocated libraries, beside a client that has its
- * own.
+ * <p>This package depends only on the servers. {@code argosy-test} bundles it with relocated libraries, so that it can
+ * run next to a client that has its own.
  */
 @NullMarked
 package io.argosy.embedded;
