@@ -17,8 +17,8 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 
 /**
- * The beans of the starter. One of the same type that the application declares takes the place of each. None waits for
- * the cluster.
+ * Declares the starter's beans. The application can replace a bean by declaring its own of the same type. No bean waits
+ * for the cluster at startup.
  */
 @AutoConfiguration
 @EnableConfigurationProperties(ArgosyProperties.class)
@@ -78,7 +78,7 @@ public final class ArgosyAutoConfiguration {
         return new CheckerBean(beans);
     }
 
-    /** Never lazy: the cluster must find it to ask about transactions from before a restart. */
+    /** Creates the producer eagerly, so that it answers status checks for transactions from before a restart. */
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean
@@ -108,7 +108,7 @@ public final class ArgosyAutoConfiguration {
         return new ArgosyListeners(new ListenerSearch(beans, environment, client, properties.listener()));
     }
 
-    /** Boot binds it to its registries. */
+    /** Declares the client's metrics, which Spring Boot binds to its meter registries. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(name = "io.micrometer.core.instrument.MeterRegistry")
     static final class Metrics {
@@ -120,7 +120,7 @@ public final class ArgosyAutoConfiguration {
         }
     }
 
-    /** Boot 3 has this class in another package, and so gets no indicator. */
+    /** Declares the health indicator. Spring Boot 3 has the interface in another package, and gets no indicator. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(name = "org.springframework.boot.health.contributor.HealthIndicator")
     static final class Health {

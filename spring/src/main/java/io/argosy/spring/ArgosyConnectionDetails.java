@@ -4,24 +4,24 @@ import java.util.Optional;
 import org.springframework.boot.autoconfigure.service.connection.ConnectionDetails;
 
 /**
- * Where the cluster is, and who the application is there. A bean of this type replaces {@code argosy.endpoints}, {@code
- * argosy.user} and the user's secret.
+ * The cluster's endpoints and the application's credentials. A bean of this type overrides {@code argosy.endpoints},
+ * {@code argosy.user} and the user's secret.
  */
 @FunctionalInterface
 public interface ArgosyConnectionDetails extends ConnectionDetails {
 
-    /** Name servers or brokers as {@code host:port}, several with commas. */
+    /** Returns the name servers or brokers, as comma-separated {@code host:port} addresses. */
     String endpoints();
 
-    /** Empty if requests are not signed. */
+    /** Returns the user who signs requests, or empty if requests are not signed. */
     default Optional<User> user() {
         return Optional.empty();
     }
 
-    /** A user of the cluster. */
+    /** The credentials of a cluster user. */
     record User(String name, String secret) {
 
-        /** Without the secret. */
+        /** Returns the name only, so that the secret is never logged. */
         @Override
         public String toString() {
             return name;

@@ -7,33 +7,35 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * A method of a bean that gets the messages of a topic, on several threads. All values may hold {@code
- * ${placeholders}}.
+ * Marks a bean method that consumes the messages of a topic. The method is called concurrently on several threads. All
+ * attributes may contain {@code ${placeholders}}.
  *
- * <p>Its parameter is a {@code String} (UTF-8), a {@code byte[]}, a {@link io.argosy.client.ReceivedMessage}, or any
- * type that the application's {@link org.springframework.messaging.converter.MessageConverter} bean makes of the body.
- * A {@code ReceivedMessage} may follow as a second one. It returns nothing, or a
+ * <p>The first parameter is a {@code String} (UTF-8), a {@code byte[]}, a {@link io.argosy.client.ReceivedMessage}, or
+ * any type to which the application's {@link org.springframework.messaging.converter.MessageConverter} bean converts
+ * the body. An optional second parameter is a {@code ReceivedMessage}. The method returns {@code void} or a
  * {@link io.argosy.client.ConsumeResult}.
  *
- * <p>A message is acknowledged when the method returns. After an exception it comes again, as the settings of its
- * consumer group say, and in the end becomes a dead letter.
+ * <p>The message is acknowledged when the method returns normally, unless it returns {@code FAILURE}. After a failure
+ * or an exception, the message is redelivered according to the consumer group's retry settings, and finally moves to
+ * the dead-letter queue.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
 public @interface ArgosyListener {
 
+    /** The topic to consume. */
     String topic();
 
-    /** The consumer group: listeners with the same one share the messages, in all processes. */
+    /** The consumer group. Listeners with the same group share the messages, across all processes. */
     String group();
 
-    /** Only messages with one of these tags, as in {@code "created || paid"}. */
+    /** A tag filter, such as {@code "created || paid"}. Cannot be combined with {@link #sql}. */
     String tags() default "";
 
-    /** Only messages whose properties meet this SQL92 condition. */
+    /** An SQL92 filter on the message properties. Cannot be combined with {@link #tags}. */
     String sql() default "";
 
-    /** Threads that call the method; {@code argosy.listener.concurrency} by default. */
+    /** The number of threads that call the method. The default is {@code argosy.listener.concurrency}. */
     String concurrency() default "";
 }

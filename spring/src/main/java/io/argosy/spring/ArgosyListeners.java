@@ -9,15 +9,15 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Runs all methods with {@link ArgosyListener}: from when the application is complete until it begins to shut down, so
- * that the beans that they use exist. The application may {@link #stop()} and {@link #start()} them itself.
- * Thread-safe.
+ * Manages the consumers of all {@link ArgosyListener} methods. They start after the application context is complete and
+ * stop when shutdown begins, so the beans that they use always exist. The application may also {@link #stop()} and
+ * {@link #start()} them itself. Thread-safe.
  */
 public final class ArgosyListeners implements SmartLifecycle, SmartInitializingSingleton {
 
     private static final Logger log = LoggerFactory.getLogger(ArgosyListeners.class);
 
-    /** Starts after, and stops before, web servers, executors and what else a listener may use. */
+    /** The lifecycle phase. Listeners start after, and stop before, the web servers and executors that they may use. */
     private static final int PHASE = Integer.MAX_VALUE - 100;
 
     private final ListenerSearch search;
@@ -27,7 +27,7 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
     private List<PushConsumer> consumers = List.of();
     private boolean running;
 
-    /** Done once those that were started last are closed. */
+    /** Completes when the most recently started consumers are closed. */
     private CompletableFuture<Void> ended = CompletableFuture.completedFuture(null);
 
     ArgosyListeners(ListenerSearch search) {
@@ -51,7 +51,8 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
         consumers = found.stream().map(PushConsumer.Builder::build).toList();
         ended = new CompletableFuture<>();
         if (!consumers.isEmpty()) {
-            // The client's threads do not keep a process alive, and an application may have nothing but listeners.
+            // The client's threads are daemons, so an application that has only listeners would exit without this
+            // thread.
             Thread keeper = new Thread(ended::join, "argosy-listeners");
             keeper.setDaemon(false);
             keeper.start();
@@ -60,8 +61,8 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
     }
 
     /**
-     * Waits until the calls that run have ended and are acknowledged; after 30 s they are interrupted. Not from a
-     * listener.
+     * Waits until the running listener calls have ended and are acknowledged, and interrupts them after 30 s. Must not
+     * be called from a listener.
      */
     @Override
     public void stop() {
@@ -73,7 +74,7 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
         var unused = close().thenRun(callback);
     }
 
-    /** All at once: none takes new messages while another one finishes. */
+    /** Closes all consumers in parallel, so that none receives new messages while another is finishing. */
     private synchronized CompletableFuture<Void> close() {
         CompletableFuture<Void> end = ended;
         if (running) {

@@ -11,14 +11,14 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
 
 /**
- * What an application says under {@code argosy}. The build makes the hints of editors from these comments.
+ * The configuration properties under {@code argosy}. The build generates IDE hints from these comments.
  *
- * @param endpoints Name servers or brokers as host:port, several with commas.
+ * @param endpoints Comma-separated host:port addresses of name servers or brokers.
  * @param namespace Namespace of the application's topics and consumer groups.
  * @param user User that signs all requests.
- * @param userSecret Secret of that user.
- * @param userSecretFile File with that secret, as the command line takes it; it counts more than user-secret.
- * @param requestTimeout How long one attempt at one server may take.
+ * @param userSecret Secret of the user.
+ * @param userSecretFile File with the user's secret, in the CLI's format. Takes precedence over user-secret.
+ * @param requestTimeout Timeout of one attempt on one server.
  */
 @ConfigurationProperties("argosy")
 public record ArgosyProperties(
@@ -41,20 +41,20 @@ public record ArgosyProperties(
         }
     }
 
-    /** Without the secret. */
+    /** Returns a description that omits the secret. */
     @Override
     public String toString() {
         return "ArgosyProperties[endpoints=" + endpoints + ", namespace=" + namespace + ", user=" + user + "]";
     }
 
     /**
-     * Encryption. Each setting switches it on.
+     * The TLS properties. Setting any of them enables TLS.
      *
-     * @param enabled Whether connections are encrypted, trusting the authorities of the JVM.
-     * @param ca PEM file with the authorities to trust instead.
-     * @param insecure Whether any certificate of a server is taken; for trusted networks only.
-     * @param certificate PEM file with the certificate of a user, instead of its secret.
-     * @param key PEM file with the key of that certificate.
+     * @param enabled Whether to use TLS, trusting the JVM's certificate authorities.
+     * @param ca PEM file with the certificate authorities to trust instead of the JVM's.
+     * @param insecure Whether to accept any server certificate. Use only in trusted networks.
+     * @param certificate PEM file with a client certificate that identifies the user instead of a secret.
+     * @param key PEM file with the private key of the client certificate.
      */
     public record Tls(
             boolean enabled,
@@ -72,14 +72,14 @@ public record ArgosyProperties(
     }
 
     /**
-     * The bean that sends.
+     * The properties of the producer bean.
      *
-     * @param linger How long a message waits for others to share its batch, while earlier ones are under way.
-     * @param compression How bodies are compressed.
-     * @param deliveryTimeout How long an accepted message is tried.
-     * @param buffer How much may be accepted and not yet acknowledged.
-     * @param maxBlock How long a send waits for room in the buffer.
-     * @param transactionTopics Topics about whose transactions the TransactionChecker bean is asked from the start.
+     * @param linger How long a message waits for others to form a batch while earlier requests are in flight.
+     * @param compression Compression codec for message bodies.
+     * @param deliveryTimeout How long an accepted message is retried before its send fails.
+     * @param buffer Maximum total size of the messages that are accepted and not yet acknowledged.
+     * @param maxBlock How long a send waits for space in the buffer.
+     * @param transactionTopics Topics for which the TransactionChecker bean answers status checks from startup.
      */
     public record Producer(
             @DefaultValue("1ms") Duration linger,
@@ -95,11 +95,11 @@ public record ArgosyProperties(
     }
 
     /**
-     * Methods with {@link ArgosyListener}.
+     * The properties of {@link ArgosyListener} methods.
      *
      * @param autoStartup Whether listeners start with the application.
-     * @param concurrency Threads of each listener that names no number of its own.
-     * @param tellFailures Whether class and text of a listener's exception go to the cluster, where operators see them.
+     * @param concurrency Default number of threads per listener.
+     * @param tellFailures Whether to send a listener exception's class and message to the cluster, for operators.
      * @param cacheMessages Maximum number of messages that each listener prefetches. A slow listener prefetches fewer.
      * @param cacheSize Maximum total body size of the messages that each listener prefetches.
      */

@@ -20,7 +20,7 @@ public final class ArgosyTemplate {
 
     private final Producer producer;
     private final PayloadConverters converters;
-    /** Looked up at first use, because an application that sends only text and bytes needs none. */
+    /** The converter, looked up on first use because an application that sends only text and bytes needs none. */
     private volatile @Nullable MessageConverter converter;
 
     ArgosyTemplate(Producer producer, PayloadConverters converters) {
@@ -39,7 +39,7 @@ public final class ArgosyTemplate {
     }
 
     /**
-     * Starts a message with the converted payload, to be given a tag, keys or a delay and sent with the {@link Producer}.
+     * Returns a builder with the converted payload. Add a tag, keys or a delay, and send it with the {@link Producer}.
      *
      * @throws IllegalArgumentException if the application has no converter, or several and none is primary
      * @throws MessageConversionException if the converter cannot convert the payload

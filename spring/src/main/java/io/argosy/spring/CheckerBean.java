@@ -8,14 +8,14 @@ import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 
 /**
- * Stands in for the application's {@link TransactionChecker} until all beans exist: that bean often sends as well, and
- * so needs the producer that needs it.
+ * Stands in for the application's {@link TransactionChecker} until all beans exist. This breaks a dependency cycle,
+ * because the checker bean often sends messages and so depends on the producer.
  */
 final class CheckerBean implements SmartInitializingSingleton {
 
     private final ListableBeanFactory beans;
 
-    /** The cluster asks again. */
+    /** The checker. The initial one answers UNKNOWN, so the cluster checks again later. */
     private volatile TransactionChecker checker = message -> TransactionDecision.UNKNOWN;
 
     CheckerBean(ListableBeanFactory beans) {
@@ -26,7 +26,7 @@ final class CheckerBean implements SmartInitializingSingleton {
         return beans.getBeanNamesForType(TransactionChecker.class).length > 0;
     }
 
-    /** Gives the producer the checker, if there is one. */
+    /** Registers the checker with the producer, if the application declares one. */
     void addTo(Producer.Builder producer, List<String> topics) {
         if (exists()) {
             producer.transactionChecker(

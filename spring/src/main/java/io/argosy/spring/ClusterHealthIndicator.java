@@ -9,7 +9,10 @@ import java.util.function.Supplier;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 
-/** Up while a broker group has a leader: one that is down among several costs only the topics that lie there alone. */
+/**
+ * Reports UP while at least one broker group has a leader. One failed group among several affects only the topics that
+ * are hosted on that group alone.
+ */
 final class ClusterHealthIndicator implements HealthIndicator {
 
     private final Supplier<ClusterDescription> cluster;
@@ -34,7 +37,7 @@ final class ClusterHealthIndicator implements HealthIndicator {
                 .build();
     }
 
-    /** A name server names the last leader also after it has lost the connection to it. */
+    /** Returns the leader if it is connected. A name server keeps reporting the last leader after it disconnects. */
     private static Optional<String> leader(ClusterDescription.Group group) {
         return group.leader()
                 .filter(ClusterDescription.Replica::connected)

@@ -22,7 +22,7 @@ import org.springframework.messaging.support.GenericMessage;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ReflectionUtils;
 
-/** Calls a method of a bean for a message, through the bean's proxy if it has one. Thread-safe. */
+/** Invokes a listener method for each message, through the bean's proxy if it has one. Thread-safe. */
 final class ListenerMethod implements MessageListener {
 
     private final Object bean;
@@ -30,9 +30,11 @@ final class ListenerMethod implements MessageListener {
     private final Function<ReceivedMessage, Object> argument;
 
     /**
-     * @param declared of the class behind the proxy
-     * @param converter asked only if the parameter needs one
-     * @throws IllegalArgumentException if the method cannot be a listener; the text says what to change
+     * Validates and wraps a listener method.
+     *
+     * @param declared the method as declared in the class behind the proxy
+     * @param converter supplies the converter; called only if the parameter type needs one
+     * @throws IllegalArgumentException if the method is not a valid listener
      */
     ListenerMethod(Object bean, Method declared, Class<?> beanClass, Supplier<MessageConverter> converter) {
         check(declared, beanClass);
@@ -92,7 +94,7 @@ final class ListenerMethod implements MessageListener {
 
     private static Object convert(Message<byte[]> body, MethodParameter parameter, MessageConverter converter) {
         Class<?> type = parameter.getParameterType();
-        // The parameter tells what a List holds.
+        // The parameter provides the element type of a generic collection.
         Object value = converter instanceof SmartMessageConverter smart
                 ? smart.fromMessage(body, type, parameter)
                 : converter.fromMessage(body, type);
@@ -114,7 +116,7 @@ final class ListenerMethod implements MessageListener {
         try {
             return method.getParameterCount() == 1 ? method.invoke(bean, first) : method.invoke(bean, first, message);
         } catch (InvocationTargetException e) {
-            // Operators see what the method threw.
+            // Unwrap the exception, so that operators see what the method threw.
             if (e.getTargetException() instanceof Error error) {
                 throw error;
             }

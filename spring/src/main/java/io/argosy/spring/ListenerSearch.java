@@ -28,10 +28,7 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.type.classreading.SimpleMetadataReaderFactory;
 import org.springframework.util.ClassUtils;
 
-/**
- * Finds the methods with {@link ArgosyListener} among all beans, lazy ones too, and checks each before any of them
- * starts.
- */
+/** Finds the {@link ArgosyListener} methods of all beans, including lazy ones, and validates them before any starts. */
 record ListenerSearch(
         ConfigurableListableBeanFactory beans,
         Environment environment,
@@ -40,7 +37,11 @@ record ListenerSearch(
 
     private static final Logger log = LoggerFactory.getLogger(ListenerSearch.class);
 
-    /** @throws BeanInitializationException if a method cannot be a listener */
+    /**
+     * Returns one consumer builder per listener method.
+     *
+     * @throws BeanInitializationException if a method is not a valid listener
+     */
     List<PushConsumer.Builder> consumers() {
         List<PushConsumer.Builder> consumers = new ArrayList<>();
         for (String name : beans.getBeanNamesForType(Object.class)) {
@@ -71,13 +72,13 @@ record ListenerSearch(
                                 + "); add its library, or move the listeners to another bean",
                         e);
             }
-            // Beans of libraries have methods with optional classes, which the application may lack.
+            // Library beans may have methods that refer to optional classes, which the application lacks.
             log.debug("not searched for listeners class={}", type.getName(), e);
             return Map.of();
         }
     }
 
-    /** By its class file and those of its supertypes, which can be read without the classes that they name. */
+    /** Inspects the class files of the type and its supertypes, which works even if they refer to missing classes. */
     private static boolean hasListener(Class<?> type) {
         return Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
                         .anyMatch(ListenerSearch::hasListener)

@@ -13,7 +13,7 @@ import org.springframework.util.ClassUtils;
  */
 record PayloadConverters(ConfigurableListableBeanFactory beans) {
 
-    /** Classes are named as text, because an application has at most one of these libraries. */
+    /** A JSON library, with its classes given by name because they may not be on the class path. */
     private record JsonLibrary(String mapper, String converter) {}
 
     private static final List<JsonLibrary> JSON_LIBRARIES = List.of(
@@ -24,7 +24,11 @@ record PayloadConverters(ConfigurableListableBeanFactory beans) {
                     "com.fasterxml.jackson.databind.ObjectMapper",
                     "org.springframework.messaging.converter.MappingJackson2MessageConverter"));
 
-    /** @throws IllegalArgumentException if there is no converter, or no single one; the text says what to change */
+    /**
+     * Returns the converter for the type.
+     *
+     * @throws IllegalArgumentException if there is no converter, or several and none is primary
+     */
     MessageConverter forType(Class<?> type) {
         MessageConverter only = beans.getBeanProvider(MessageConverter.class).getIfUnique();
         if (only != null) {

@@ -10,8 +10,8 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.core.convert.ConverterNotFoundException;
 
 /**
- * Reads {@code ARGOSY_TLS} as the command line does. To Spring it is a value for all of {@code argosy.tls}, which stops
- * the start unless a key below that is set too. A converter would hide those keys.
+ * Interprets {@code ARGOSY_TLS} as a boolean, as the CLI does. Spring treats it as a value for the whole of
+ * {@code argosy.tls}, and fails to start unless a nested key is also set. A converter would hide the nested keys.
  */
 final class TlsSwitch implements ConfigurationPropertiesBindHandlerAdvisor {
 

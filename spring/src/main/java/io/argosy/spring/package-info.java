@@ -1,9 +1,10 @@
 /**
- * Argosy in Spring Boot: the beans {@link io.argosy.client.ArgosyClient} and {@link io.argosy.client.Producer} from
- * {@link io.argosy.spring.ArgosyProperties}, methods with {@link io.argosy.spring.ArgosyListener}, health and metrics.
+ * The Spring Boot starter. It provides {@link io.argosy.client.ArgosyClient} and {@link io.argosy.client.Producer}
+ * beans configured by {@link io.argosy.spring.ArgosyProperties}, {@link io.argosy.spring.ArgosyListener} methods, a
+ * health indicator and metrics.
  *
- * <p>It knows the public API of the client and nothing else of Argosy, so it runs on the packed jar. At the end of a
- * context listeners finish first, then the producer sends what it holds, then the connections close.
+ * <p>It uses only the client's public API, so it works with the shaded jar. When the context closes, the listeners
+ * finish first, then the producer sends its buffered messages, and then the connections close.
  */
 @NullMarked
 package io.argosy.spring;
