@@ -16,7 +16,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 
-/** Uses what the first client had, which came without examples. It ends once each kind of consumer has all messages. */
+/**
+ * Exercises the API of the first client version, which had no examples. Exits once each consumer type has all messages.
+ */
 public final class FirstCalls {
 
     private static final String TOPIC = "first-calls";

@@ -22,24 +22,24 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * A name server and the replicas 1, 2 and 3 in this process, on loopback, with their data in a temporary folder. Tests
- * get one from {@link ArgosyTest}, or {@link #start()} their own. Thread-safe.
+ * A cluster for tests: a name server and replicas 1, 2 and 3 in this process, on loopback, with their data in a
+ * temporary directory. Tests get one from {@link ArgosyTest}, or {@link #start()} their own. Thread-safe.
  *
- * <p>A server that cannot go on does not end the process: from then on what needs the servers throws an {@link
- * AssertionError} with its failure. What needs a leader waits for an election, and throws an {@link
- * IllegalStateException} while two replicas are dead.
+ * <p>A fatal server failure does not end the process. Instead, every later method that needs the servers throws an
+ * {@link AssertionError} with that failure. Methods that need a leader wait for an election, and throw an
+ * {@link IllegalStateException} while two replicas are down.
  */
 public final class ArgosyCluster implements AutoCloseable {
 
     private static final String USER = "test";
 
-    /** For a busy machine. The client's usual patience is that of an application. */
+    /** The request timeout of internal clients, which is longer than the default to allow for a busy machine. */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
     private final Path folder;
     private final DevCluster servers;
     private final Superuser user;
-    /** The first one of a server. */
+    /** Completes with the first fatal failure of a server. */
     private final CompletableFuture<Throwable> failure;
 
     private final Thread atExit = new Thread(this::end, "argosy-test-exit");
@@ -56,13 +56,13 @@ public final class ArgosyCluster implements AutoCloseable {
     /**
      * Starts a cluster, and returns when clients can use it. The caller must close it.
      *
-     * @throws IllegalStateException if it cannot start; nothing is left of it
+     * @throws IllegalStateException if the cluster cannot start; no servers or files are left behind
      */
     public static ArgosyCluster start() {
         return start(UnaryOperator.identity());
     }
 
-    /** Starts one on these ports, unless some are in use. */
+    /** Starts a cluster on the claimed ports, or on other free ports if any of them is in use. */
     static ArgosyCluster startOn(PortClaim claim) {
         return start(free -> claim.ports().areFree() ? claim.ports() : free);
     }
@@ -93,27 +93,27 @@ public final class ArgosyCluster implements AutoCloseable {
         }
     }
 
-    /** The address of the name server, {@code 127.0.0.1:PORT}, for clients of any kind. They need no user. */
+    /** Returns the name server's address, {@code 127.0.0.1:PORT}, for any kind of client. No credentials are needed. */
     public String endpoints() {
         return servers.endpoints();
     }
 
-    /** Builds a client with the cluster's endpoints and clock, and with a user who may do everything. */
+    /** Returns a client builder with the cluster's endpoints and clock, and with the credentials of a superuser. */
     public ArgosyClient.Builder client() {
         return ArgosyClient.builder().endpoints(endpoints()).clock(clock()).accessKey(user.name(), user.secret());
     }
 
-    /** The time of day in the cluster: that of the system, and all that has {@link #pass passed}. */
+    /** Returns the cluster's wall clock, which is the system time plus all time added with {@link #pass}. */
     public InstantSource clock() {
         return servers.replicas().clock();
     }
 
     /**
-     * The bodies of the messages that the topic holds now, as UTF-8, whether they were consumed or not. The oldest
-     * comes first; within one millisecond only those of a queue are in order. Messages that wait for their time or for
-     * their transaction are not among them.
+     * Returns the bodies of all messages in the topic as UTF-8 strings, whether or not they were consumed. They are
+     * sorted oldest first; within one millisecond, only messages of the same queue are in order. Delayed messages that
+     * are not yet due and uncommitted transactional messages are not included.
      *
-     * @throws IllegalArgumentException if there is no such topic
+     * @throws IllegalArgumentException if the topic does not exist
      */
     public List<String> bodies(String topic) {
         try (ArgosyClient client = newClient()) {
@@ -122,10 +122,10 @@ public final class ArgosyCluster implements AutoCloseable {
     }
 
     /**
-     * Creates a topic, unless it is there. Without this its first message does so. The client's {@code admin()} has
-     * further options.
+     * Creates a topic if it does not exist. Without this call, the first message creates the topic. For more options,
+     * use the client's {@code admin()}.
      *
-     * @throws IllegalStateException if it exists with another type
+     * @throws IllegalStateException if the topic exists with another type
      */
     public void createTopic(String name, TopicOptions.Type type) {
         try (ArgosyClient client = newClient()) {
@@ -139,44 +139,43 @@ public final class ArgosyCluster implements AutoCloseable {
         }
     }
 
-    /** One that has no old routes. */
+    /** Returns a new client, which has no stale routes. */
     private ArgosyClient newClient() {
         leader();
         return client().requestTimeout(REQUEST_TIMEOUT).build();
     }
 
-    /** The id of the replica that leads. */
+    /** Returns the ID of the leader, waiting for an election if necessary. */
     public int leader() {
         return replicas().leader();
     }
 
     /**
-     * {@link #kill Kills} the leader. Returns without waiting for the election, so that the application lives through
-     * it.
+     * {@link #kill Kills} the leader. Does not wait for the election, so that the application experiences the failover.
      *
-     * @return its id, for {@link #start(int)}
-     * @throws IllegalStateException if a replica is dead already: the last one could not be elected
+     * @return the ID of the killed replica, for {@link #start(int)}
+     * @throws IllegalStateException if a replica is already down, so that no new leader could be elected
      */
     public int killLeader() {
         return replicas().killLeader();
     }
 
     /**
-     * Ends a replica as a crash does: it hands nothing over and finishes no call. Its data stays. With two replicas
-     * dead the cluster takes no messages.
+     * Stops a replica abruptly, as a crash would: it transfers no leadership and completes no request. Its data is
+     * kept. With two replicas down, the cluster accepts no messages.
      *
-     * @param id 1, 2 or 3
-     * @throws IllegalStateException if it is dead already
+     * @param id the replica ID: 1, 2 or 3
+     * @throws IllegalStateException if the replica is already down
      */
     public void kill(int id) {
         replicas().kill(id);
     }
 
     /**
-     * Starts a dead replica, on its data and its ports. Returns when it has caught up, or at once if both others are
-     * dead.
+     * Restarts a killed replica with its data and ports. Returns once it has caught up, or immediately if both other
+     * replicas are down.
      *
-     * @throws IllegalStateException if it runs, or cannot start
+     * @throws IllegalStateException if the replica is running or cannot start
      */
     public void start(int id) {
         try {
@@ -187,11 +186,12 @@ public final class ArgosyCluster implements AutoCloseable {
     }
 
     /**
-     * Lets time pass at once. On return, delayed messages that are due are in their topics, leases and retry delays of
-     * that length are over, and messages past their retention are deleted. Producers are asked about open transactions
-     * a moment later. Connections, long polls, time-outs and elections keep real time.
+     * Advances the cluster's clock. When this method returns, the delayed messages that became due are in their topics,
+     * leases and retry delays up to that length have expired, and messages past their retention are deleted. Status
+     * checks for open transactions follow shortly afterward. Connections, long polls, timeouts and elections still use
+     * real time.
      *
-     * @throws IllegalArgumentException if the time is negative, or more than 50 years would have passed in all
+     * @throws IllegalArgumentException if the time is negative, or the total would exceed 50 years
      */
     public void pass(Duration time) {
         replicas().pass(time);
@@ -206,7 +206,7 @@ public final class ArgosyCluster implements AutoCloseable {
         return folder;
     }
 
-    /** Another test class cannot rely on it. */
+    /** Returns whether a failure, a clock change or a killed replica makes the cluster unfit for another test class. */
     boolean isUsed() {
         Replicas replicas = servers.replicas();
         return failure.isDone()
@@ -221,7 +221,7 @@ public final class ArgosyCluster implements AutoCloseable {
         }
     }
 
-    /** For one that came after the last test. */
+    /** Reports a server failure that has not been reported yet, such as one after the last test. */
     void tellFailureOnce() {
         if (!failureTold) {
             requireNoFailure();
@@ -229,9 +229,9 @@ public final class ArgosyCluster implements AutoCloseable {
     }
 
     /**
-     * Stops the servers and deletes their data. {@link ArgosyTest} does that for its clusters.
+     * Stops the servers and deletes their data. {@link ArgosyTest} does this for the clusters that it provides.
      *
-     * @throws AssertionError if a server has failed, and no other method has said so
+     * @throws AssertionError if a server has failed and no other method has reported it
      */
     @Override
     public void close() {
@@ -240,7 +240,7 @@ public final class ArgosyCluster implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(atExit);
         } catch (IllegalStateException exiting) {
-            // The hook runs, and finds nothing left to do.
+            // The JVM is exiting, and the hook will find nothing left to do.
         }
         if (untold) {
             requireNoFailure();

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
 import org.junit.jupiter.api.extension.TestInstancePreDestroyCallback;
 import org.junit.platform.commons.support.AnnotationSupport;
 
-/** What {@link ArgosyTest} does. It uses only what all versions of JUnit from 5.10 on have. */
+/** The JUnit extension behind {@link ArgosyTest}. It uses only APIs that exist in every JUnit version since 5.10. */
 final class ArgosyExtension
         implements TestInstancePreConstructCallback,
                 TestInstancePostProcessor,
@@ -37,17 +37,19 @@ final class ArgosyExtension
     private static final Namespace NAMESPACE = Namespace.create(ArgosyExtension.class);
 
     /**
-     * The client of the constructor that runs on this thread. JUnit resolves constructor parameters in the context of
-     * the class, which would keep one client, with its consumers, for all tests.
+     * The client of the test constructor that is running on this thread. JUnit resolves constructor parameters in the
+     * class context, which would keep one client, with its consumers, for all tests.
      */
     private static final ThreadLocal<@Nullable ArgosyClient> CONSTRUCTING = new ThreadLocal<>();
 
     private final Map<Object, ArgosyClient> clientsOfInstances = Collections.synchronizedMap(new IdentityHashMap<>());
 
-    /** With one instance for all tests this comes before {@link #beforeAll}, and so does the context of Spring. */
+    /**
+     * Starts the cluster early: with a per-class instance, this and Spring's context come before {@link #beforeAll}.
+     */
     @Override
     public void preConstructTestInstance(TestInstanceFactoryContext factory, ExtensionContext context) {
-        CONSTRUCTING.remove(); // Left by a constructor that failed.
+        CONSTRUCTING.remove(); // Left over if a constructor failed.
         cluster(context);
     }
 
@@ -73,7 +75,7 @@ final class ArgosyExtension
         cluster(context);
     }
 
-    /** An annotation, such as Spring's {@code Autowired}, asks another extension for the parameter. */
+    /** Leaves annotated parameters, such as Spring's {@code Autowired} ones, to other extensions. */
     @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
         Class<?> type = parameter.getParameter().getType();
@@ -113,7 +115,7 @@ final class ArgosyExtension
 
     @Override
     public void afterAll(ExtensionContext context) {
-        // Also called if the cluster could not start.
+        // This method is also called if the cluster could not start.
         find(owner(context), ArgosyCluster.class).ifPresent(ArgosyCluster::tellFailureOnce);
     }
 
@@ -123,7 +125,9 @@ final class ArgosyExtension
         return kept(owner, ArgosyCluster.class, () -> clusters.take(wantsItsOwn(owner)), clusters::giveBack);
     }
 
-    /** The class whose cluster is used: nested ones take that of the outermost, unless they want their own. */
+    /**
+     * Returns the context that owns the cluster. Nested classes use the outermost one, unless they request their own.
+     */
     private static ExtensionContext owner(ExtensionContext context) {
         ExtensionContext owner = context;
         for (Optional<ExtensionContext> next = Optional.of(context);
@@ -147,9 +151,9 @@ final class ArgosyExtension
         return context.getElement().flatMap(element -> AnnotationSupport.findAnnotation(element, ArgosyTest.class));
     }
 
-    /** One of the type for each context, which ends with that. */
+    /** Returns the context's value of the type, creating it on first use. The value is closed with the context. */
     private static <T> T kept(ExtensionContext context, Class<T> type, Supplier<T> make, Consumer<T> end) {
-        // JUnit's methods that make a value once have other names in 5 and in 6.
+        // JUnit 5 and 6 have different names for the store's compute-if-absent method.
         synchronized (context) {
             return find(context, type).orElseGet(() -> {
                 T made = make.get();
@@ -164,12 +168,12 @@ final class ArgosyExtension
                 .map(kept -> type.cast(kept.value));
     }
 
-    /** A store also answers with what the enclosing contexts have. */
+    /** Returns a key that includes the context, because a store also returns the values of enclosing contexts. */
     private static Object key(ExtensionContext context, Class<?> type) {
         return List.of(context.getUniqueId(), type);
     }
 
-    /** Up to 5.12 JUnit closes the first of these interfaces, and later the second. */
+    /** A stored value with its cleanup. JUnit up to 5.12 closes the first interface, and later versions the second. */
     @SuppressWarnings("deprecation")
     private record Kept(Object value, Runnable end) implements ExtensionContext.Store.CloseableResource, AutoCloseable {
         @Override

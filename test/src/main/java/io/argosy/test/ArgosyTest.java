@@ -9,13 +9,13 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Gives a test class a cluster of three replicas in its process. Tests, constructors and methods such as {@code
- * BeforeEach} can have parameters of two types: {@link ArgosyCluster}, and {@link io.argosy.client.ArgosyClient}, which
- * is closed after the test with all its producers and consumers. The system property {@code argosy.endpoints} names the
- * cluster while the class runs.
+ * Provides a test class with an in-process cluster of three replicas. Test methods, constructors and lifecycle methods
+ * such as {@code BeforeEach} can declare parameters of two types: {@link ArgosyCluster}, and
+ * {@link io.argosy.client.ArgosyClient}, which is closed after the test with all its producers and consumers. The
+ * system property {@code argosy.endpoints} holds the cluster's address while the class runs.
  *
- * <p>Classes share one cluster, so each test needs topics and consumer groups of its own. After a class in which time
- * has passed or a replica stayed dead, the next class gets a new cluster. A server that fails, fails the test.
+ * <p>Test classes share one cluster, so each test needs its own topics and consumer groups. After a class that advanced
+ * the clock or left a replica down, the next class gets a new cluster. A server failure fails the test.
  */
 @Documented
 @Inherited
@@ -24,6 +24,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ArgosyExtension.class)
 public @interface ArgosyTest {
 
-    /** A cluster for this class alone: for one that kills replicas or lets time pass while other classes run. */
+    /** Whether the class gets its own cluster. Set this if it kills replicas or advances the clock while others run. */
     boolean own() default false;
 }

@@ -16,14 +16,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.ToLongFunction;
 
-/** Reads all that a topic holds. It commits nothing, so no consumer group notices. */
+/** Reads the bodies of all messages in a topic. It commits no offset, so no consumer group is affected. */
 final class Bodies {
 
     private static final String GROUP = "argosy-test";
     private static final int TOPIC_NOT_FOUND = 40402;
     private static final Duration POLL = Duration.ofSeconds(1);
 
-    /** Enough for a machine that is very busy. */
+    /** The number of consecutive empty polls before giving up, which is enough for a very busy machine. */
     private static final int EMPTY_POLLS_MAX = 120;
 
     private record Body(Instant storedAt, String text) {}
@@ -54,7 +54,7 @@ final class Bodies {
     private static List<String> read(String topic, PullConsumer consumer, Map<QueueRef, Long> ends) {
         List<Body> bodies = new ArrayList<>();
         int emptyPolls = 0;
-        // Retention may delete messages meanwhile.
+        // Retention may delete messages during the read.
         while (emptyPolls == 0
                 ? isShort(ends, consumer::position)
                 : isShort(ends, queue -> Math.max(consumer.position(queue), consumer.beginningOffset(queue)))) {

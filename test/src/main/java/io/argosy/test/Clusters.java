@@ -5,26 +5,26 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The clusters of one run of tests: which one a class gets, and when it ends. Thread-safe, for parallel classes. */
+/** Assigns clusters to the classes of one test run, and closes them. Thread-safe, for classes that run in parallel. */
 final class Clusters {
 
-    /** Spring reads system properties as its own. */
+    /** The system property for the endpoints, which Spring also reads as a configuration property. */
     static final String ENDPOINTS = "argosy.endpoints";
 
     private final Optional<String> endpointsBefore = Optional.ofNullable(System.getProperty(ENDPOINTS));
 
-    /** Once for each class that runs on it, the newest last. */
+    /** The clusters in use, with one entry per running class, newest last. */
     private final List<ArgosyCluster> taken = new ArrayList<>();
 
     private Optional<ArgosyCluster> shared = Optional.empty();
 
     /**
-     * Of all shared clusters, and kept between them: contexts that Spring keeps for later classes have these endpoints,
-     * and must not find the cluster of another process there.
+     * The ports of all shared clusters, which stay claimed between clusters. Spring contexts that are cached for later
+     * classes keep these endpoints, and must not reach another process's cluster there.
      */
     private final PortClaim ports = PortClaim.take(1);
 
-    /** For a class that begins. */
+    /** Returns the cluster for a test class that is starting. */
     synchronized ArgosyCluster take(boolean own) {
         ArgosyCluster cluster = own ? ArgosyCluster.start() : shared();
         taken.add(cluster);
@@ -40,7 +40,7 @@ final class Clusters {
         return shared.orElseThrow();
     }
 
-    /** The class has ended. */
+    /** Releases the cluster of a test class that has finished. */
     synchronized void giveBack(ArgosyCluster cluster) {
         taken.remove(taken.lastIndexOf(cluster));
         tellEndpoints();
@@ -49,7 +49,7 @@ final class Clusters {
         }
     }
 
-    /** No further class gets it. It ends once none runs on it. */
+    /** Stops assigning the cluster to classes, and closes it unless a class still uses it. */
     private void retire(ArgosyCluster cluster) {
         if (isShared(cluster)) {
             shared = Optional.empty();
@@ -70,7 +70,7 @@ final class Clusters {
         endpoints.ifPresentOrElse(value -> System.setProperty(ENDPOINTS, value), () -> System.clearProperty(ENDPOINTS));
     }
 
-    /** The run has ended. */
+    /** Closes the shared cluster at the end of the test run. */
     synchronized void close() {
         try (ports) {
             shared.ifPresent(this::retire);

@@ -1,9 +1,9 @@
 /**
- * A real cluster in the tests of an application: {@link io.argosy.test.ArgosyTest} for JUnit 5 and 6, {@link
- * io.argosy.test.ArgosyCluster} with or without it.
+ * A real cluster for an application's tests: {@link io.argosy.test.ArgosyTest} for JUnit 5 and 6, and
+ * {@link io.argosy.test.ArgosyCluster} for use with or without JUnit.
  *
- * <p>The servers are packed into this artifact with relocated libraries. So what is public here names only types of the
- * JDK, of JUnit and of the client's public API, and no class is loaded by its name.
+ * <p>This artifact bundles the servers with relocated libraries. Its public API therefore refers only to types of the
+ * JDK, JUnit and the client's public API, and no class is loaded by name.
  */
 @NullMarked
 package io.argosy.test;

@@ -11,7 +11,7 @@ import org.slf4j.event.Level;
 import org.slf4j.helpers.LegacyAbstractLogger;
 import org.slf4j.helpers.MessageFormatter;
 
-/** A line for each event from INFO on, with the system's time. Thread-safe. */
+/** A logger that writes one line per event at INFO level or above, with the system time. Thread-safe. */
 final class LineLogger extends LegacyAbstractLogger {
 
     private final String className;
@@ -34,7 +34,7 @@ final class LineLogger extends LegacyAbstractLogger {
         if (why != null) {
             why.printStackTrace(lines);
         }
-        // In one piece: other threads write, too.
+        // Print with one call, because other threads write to the same stream.
         out.print(text);
     }
 

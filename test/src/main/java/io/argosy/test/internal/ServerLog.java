@@ -16,8 +16,8 @@ import org.slf4j.spi.MDCAdapter;
 import org.slf4j.spi.SLF4JServiceProvider;
 
 /**
- * Writes what the servers log to a file, so that the output of tests is the application's. Only the relocated SLF4J of
- * the packed jar finds this provider.
+ * An SLF4J provider that writes the servers' log to a file, so that test output shows only the application's log. Only
+ * the relocated SLF4J in the shaded jar finds this provider.
  */
 public final class ServerLog implements SLF4JServiceProvider {
 
@@ -32,7 +32,7 @@ public final class ServerLog implements SLF4JServiceProvider {
     public void initialize() {
         String file = System.getProperty(FILE, usualFile().toString());
         try {
-            // Not buffered, and open until the process ends.
+            // The stream is unbuffered, and stays open until the process ends.
             out = new PrintStream(new FileOutputStream(file, true), false, UTF_8);
         } catch (IOException e) {
             out.println("argosy-test: the servers log here, because their file cannot be written: " + e.getMessage()
@@ -40,7 +40,7 @@ public final class ServerLog implements SLF4JServiceProvider {
         }
     }
 
-    /** In the folder that Maven or Gradle cleans; one for each process, since tests may run in several. */
+    /** Returns a file in Maven's or Gradle's build directory. Each process has its own, because tests may be forked. */
     private static Path usualFile() {
         return Stream.of(Path.of("target"), Path.of("build"))
                 .filter(Files::isDirectory)

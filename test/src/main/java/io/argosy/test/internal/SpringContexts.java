@@ -11,8 +11,8 @@ import org.springframework.test.context.MergedContextConfiguration;
 import org.springframework.test.context.TestContextAnnotationUtils;
 
 /**
- * Keeps Spring from giving a class with {@link ArgosyTest} the context of an earlier class without: that one has the
- * application's own endpoints. Only Spring loads this class.
+ * Prevents Spring from reusing, for an {@link ArgosyTest} class, a context cached for a class without that annotation,
+ * which has the application's own endpoints. Only Spring loads this class.
  */
 public final class SpringContexts implements ContextCustomizerFactory {
 
@@ -22,7 +22,7 @@ public final class SpringContexts implements ContextCustomizerFactory {
         return TestContextAnnotationUtils.hasAnnotation(testClass, ArgosyTest.class) ? new WithCluster() : null;
     }
 
-    /** Customizers are part of the key of a context, and system properties are not. */
+    /** A marker that changes the context's cache key, which includes customizers but not system properties. */
     private record WithCluster() implements ContextCustomizer {
         @Override
         public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration merged) {}

@@ -1,4 +1,4 @@
-/** Not an API. What is public here is so because SLF4J or Spring makes it. */
+/** Not a public API. These classes are public only because SLF4J or Spring instantiates them. */
 @NullMarked
 package io.argosy.test.internal;
 
