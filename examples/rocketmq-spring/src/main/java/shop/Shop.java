@@ -21,8 +21,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.stereotype.Service;
 
 /**
- * Sends a message of each kind with the official starter, prints what its listener gets, and ends. It names nothing of
- * Argosy.
+ * Sends one message of each kind with the RocketMQ Spring Boot starter, prints what its listener receives, and exits.
+ * It uses no Argosy API.
  */
 @SpringBootApplication
 public class Shop {
@@ -38,7 +38,7 @@ public class Shop {
         template.syncSendDelayMessage(TOPIC, "delayed", Duration.ofSeconds(1));
         template.sendMessageInTransaction(TOPIC, "rolled back").getTransaction().rollback();
         template.sendMessageInTransaction(TOPIC, "committed").getTransaction().commit();
-        template.sendMessageInTransaction(TOPIC, "checked"); // Left open: the cluster asks the checker.
+        template.sendMessageInTransaction(TOPIC, "checked"); // Left open, so the checker resolves it.
 
         boolean complete = context.getBean(Billing.class).missing.await(2, TimeUnit.MINUTES);
         System.exit(SpringApplication.exit(context, () -> complete ? 0 : 1));
@@ -65,7 +65,7 @@ public class Shop {
         }
     }
 
-    /** A real one looks into the application's database. */
+    /** Answers transaction status checks. A real checker would query the application's database. */
     @RocketMQTransactionListener
     public static class Checker implements RocketMQTransactionChecker {
 

@@ -12,8 +12,8 @@ import java.io.PrintStream;
 import java.time.Duration;
 
 /**
- * Exactly-once processing: what is made of a message is stored together with the message's acknowledgement, or not at
- * all. So each order has one bill and one parcel, whatever fails in between.
+ * Exactly-once processing: the output messages and the acknowledgement of the input are stored atomically. Each order
+ * therefore gets one bill and one parcel, even if something fails in between.
  */
 public final class ExactlyOnce {
 
@@ -30,7 +30,7 @@ public final class ExactlyOnce {
 
             ReceivedMessage slow = receive(consumer);
             out.println("The first worker takes the order, and is too slow.");
-            consumer.changeInvisible(slow, Duration.ZERO); // As if its 30 seconds were over.
+            consumer.changeInvisible(slow, Duration.ZERO); // Simulates the expiry of its 30 seconds.
 
             ReceivedMessage order = receive(consumer);
             out.println("So the second worker gets the order, too.");

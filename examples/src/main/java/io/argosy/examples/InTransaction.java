@@ -16,9 +16,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * Transaction: a message is delivered only if the work that belongs to it, such as a change of a database, succeeds.
- */
+/** Transaction: a message is delivered only if its local transaction, such as a database update, succeeds. */
 public final class InTransaction {
 
     public static void main(String[] args) {
@@ -26,7 +24,7 @@ public final class InTransaction {
     }
 
     static void run(String endpoints, PrintStream out) {
-        Set<String> database = ConcurrentHashMap.newKeySet(); // Stands for a real one, which all processes share.
+        Set<String> database = ConcurrentHashMap.newKeySet(); // Stands in for a shared database.
         try (ArgosyClient client = ArgosyClient.builder().endpoints(endpoints).build();
                 Producer producer = client.producer()
                         .transactionChecker(message -> check(message, database, out), "payments")
@@ -62,14 +60,14 @@ public final class InTransaction {
         return Message.builder("payments", "10 euros".getBytes(UTF_8)).keys(id).build();
     }
 
-    /** The cluster asks after some seconds without commit or rollback. Any producer with a checker may be asked. */
+    /** Answers the status check that the cluster sends to any producer after some seconds without a decision. */
     private static TransactionDecision check(ReceivedMessage message, Set<String> database, PrintStream out) {
         String id = message.keys().get(0);
         if (database.contains(id)) {
             out.println("The cluster asks about " + id + ": it was paid.");
             return TransactionDecision.COMMIT;
         }
-        // It may be paid in this very moment. Nothing here takes longer than a minute.
+        // The payment may still be in progress. In this example, no payment takes longer than a minute.
         boolean mayStillCome = message.bornAt().isAfter(Instant.now().minusSeconds(60));
         return mayStillCome ? TransactionDecision.UNKNOWN : TransactionDecision.ROLLBACK;
     }

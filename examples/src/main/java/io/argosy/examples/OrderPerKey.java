@@ -13,10 +13,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Order per key: the steps of one order are processed one after the other, those of different orders side by side.
+ * Order per key: the steps of one order are processed sequentially, and different orders are processed concurrently.
  *
- * <p>The first message with a message group creates a topic of type {@code fifo}. One that is there already must have
- * that type: {@code argosy topic alter steps --type fifo}.
+ * <p>The first message with a message group creates a topic of type {@code fifo}. An existing topic must have that
+ * type: {@code argosy topic alter steps --type fifo}.
  */
 public final class OrderPerKey {
 
@@ -33,7 +33,7 @@ public final class OrderPerKey {
             for (String step : steps) {
                 for (String order : orders) {
                     producer.send(Message.builder("steps", step.getBytes(UTF_8))
-                            .messageGroup(order) // The key: within it the order is kept.
+                            .messageGroup(order) // Order is preserved within this key.
                             .build());
                 }
             }

@@ -28,7 +28,7 @@ public final class PublishSubscribe {
                 producer.send(Message.of("news", text.getBytes(UTF_8)));
                 out.println("Published: " + text);
             }
-            // They come after the messages and get them all the same: a new group begins with the oldest message.
+            // The subscribers start late but miss nothing: a new consumer group starts at the oldest message.
             for (String subscriber : subscribers) {
                 client.pushConsumer(subscriber)
                         .subscribe("news")

@@ -17,10 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/** Request and reply: the tag of a message says whom it is for, and a question says where its answer is expected. */
+/** Request and reply: a message's tag names its recipient, and each request names the tag for its reply. */
 public final class RequestReply {
 
-    /** Each process that asks needs a name of its own, which it keeps when it restarts. */
+    /** The name of this requester. Each process needs a unique name that stays the same across restarts. */
     private static final String ME = "shop-1";
 
     public static void main(String[] args) throws Exception {
@@ -33,7 +33,7 @@ public final class RequestReply {
                 Producer producer = client.producer().build()) {
             CompletableFuture<String> first = ask("6 * 7", producer, open);
             CompletableFuture<String> second = ask("12 * 12", producer, open);
-            // Usually a process of its own, or several that share the questions.
+            // The responder is usually a separate process, or several processes that share the requests.
             client.pushConsumer("calculators")
                     .subscribe("calls", Filter.tags("calculator"))
                     .listener(question -> {
@@ -44,7 +44,7 @@ public final class RequestReply {
             client.pushConsumer(ME)
                     .subscribe("calls", Filter.tags(ME))
                     .listener(answer -> {
-                        // No caller waits if the answer came twice, or if its question is from before a restart.
+                        // No caller is waiting if the reply is a duplicate, or answers a request from before a restart.
                         Optional.ofNullable(open.remove(answer.keys().get(0)))
                                 .ifPresent(waiting -> waiting.complete(new String(answer.body(), UTF_8)));
                         return ConsumeResult.SUCCESS;
@@ -59,7 +59,7 @@ public final class RequestReply {
             String question, Producer producer, Map<String, CompletableFuture<String>> open) {
         String id = UUID.randomUUID().toString();
         CompletableFuture<String> answer = new CompletableFuture<>();
-        open.put(id, answer); // Before the question leaves: the answer may be fast.
+        open.put(id, answer); // Register before sending, because the reply may arrive at once.
         producer.send(Message.builder("calls", question.getBytes(UTF_8))
                 .tag("calculator")
                 .keys(id)

@@ -20,7 +20,7 @@ public final class RoutingByTag {
     }
 
     static void run(String endpoints, PrintStream out) throws InterruptedException {
-        // All consumers of one group must ask for the same tags; a consumer that wants others belongs in another group.
+        // All consumers of a group must use the same tags. A consumer that needs other tags needs its own group.
         Map<String, Filter> wanted = Map.of(
                 "fire-brigade", Filter.tags("fire", "flood"),
                 "police", Filter.tags("fire", "burglary"));

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** Work queue: workers share the tasks, and each task is done by one of them. A task that fails comes back. */
+/** Work queue: workers share the tasks, and each task goes to one worker. A task that fails is redelivered. */
 public final class WorkQueue {
 
     private static final int TASKS = 8;
@@ -23,18 +23,18 @@ public final class WorkQueue {
 
     static void run(String endpoints, PrintStream out) throws InterruptedException {
         CountDownLatch open = new CountDownLatch(TASKS);
-        // Here one process does everything. Real workers are processes of their own, with a client each.
+        // This example runs in one process. Real workers are separate processes, each with its own client.
         try (ArgosyClient client = ArgosyClient.builder().endpoints(endpoints).build();
                 Producer producer = client.producer().build()) {
             for (int i = 1; i <= TASKS; i++) {
                 producer.send(Message.of("tasks", ("task " + i).getBytes(UTF_8)));
             }
             for (String worker : List.of("Ann", "Bob")) {
-                // The same consumer group makes them share. Closing the client closes its consumers.
+                // Workers in the same consumer group share the tasks. Closing the client closes its consumers.
                 client.pushConsumer("workers")
                         .subscribe("tasks")
-                        .concurrency(1) // One task at a time,
-                        .cache(1, 1 << 20) // and none set aside that the other worker could begin.
+                        .concurrency(1) // Process one task at a time.
+                        .cache(1, 1 << 20) // Prefetch no task that the other worker could start.
                         .listener(message -> work(worker, message, open, out))
                         .build();
             }
@@ -47,7 +47,7 @@ public final class WorkQueue {
         String task = new String(message.body(), UTF_8);
         if (task.equals("task 3") && message.deliveryAttempt() == 1) {
             out.println(worker + " fails at " + task + ". It comes back in a second.");
-            return ConsumeResult.FAILURE; // An exception does the same.
+            return ConsumeResult.FAILURE; // Throwing an exception has the same effect.
         }
         out.println(worker + " does " + task + ".");
         open.countDown();

@@ -1,3 +1,3 @@
-/** A small program for each pattern of messaging. Each stands alone: copy the one that you need. */
+/** One small program per messaging pattern. Each is self-contained, so copy the one that you need. */
 @org.jspecify.annotations.NullMarked
 package io.argosy.examples;
