@@ -20,13 +20,16 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** Loads the messages of runs from the log: from the tail cache at once, else on the log's reader threads. */
+/**
+ * Reads the messages of index runs from the log: synchronously from the tail cache, otherwise on the log's reader
+ * threads.
+ */
 public final class QueueReader {
 
-    /** How far apart two runs of one read may lie in the log to be fetched by one visit of the disk. */
+    /** The maximum distance, in log entries, between two runs that are fetched with one disk read. */
     private static final long NEAR_ENTRIES = 256;
 
-    /** The same for multi-queue entries, which are much larger than the runs in them. */
+    /** The maximum distance for runs of multi-queue entries, which are much larger than the runs in them. */
     private static final long NEAR_MULTI_ENTRIES = 8;
 
     private static final int DISK_READ_BYTES = 1 << 20;
@@ -34,33 +37,32 @@ public final class QueueReader {
     private static final long OPEN_BYTES_MAX = 4 << 20;
     private static final long READ_BYTES_MAX = 8 << 20;
 
-    /** Of heap, for each thing that is kept, beside its bytes. */
+    /** The estimated heap overhead of each cached value. */
     private static final int KEPT_OVERHEAD_BYTES = 256;
 
     private final MessageLog log;
     private final TopicTable topics;
 
-    // Consumers that know nothing of batches take a few messages at a time. Each time the whole batch would be read
-    // from the
-    // disk, and opened if it is compressed.
+    // Consumers without batch support take a few messages at a time. Without these caches, each request would read and
+    // decompress the whole batch again.
     private final RecentlyUsed<Entry> read =
             new RecentlyUsed<>(READ_BYTES_MAX, entry -> entry.payloadBytes() + KEPT_OVERHEAD_BYTES);
     private final RecentlyUsed<ByteBuffer> opened =
             new RecentlyUsed<>(OPEN_BYTES_MAX, bodies -> bodies.remaining() + KEPT_OVERHEAD_BYTES);
 
-    /** @param topics compact batches don't name their topic */
+    /** @param topics the source of topic names, which compact batches do not contain */
     public QueueReader(MessageLog log, TopicTable topics) {
         this.log = log;
         this.topics = topics;
     }
 
     /**
-     * The messages of the runs, in order, until their bytes reach the maximum; at least one if there is a run. The
-     * future is complete on return if the tail cache had them all.
+     * Reads the messages of the runs in order, until their total size reaches the maximum, but at least one if there is
+     * a run. The future is already complete on return if all were cached.
      *
-     * @param runs ascending by log index, as {@link QueueIndex#locate} gives them
-     * @return fails (perhaps wrapped, as futures do) with {@link DamagedEntryException} or {@link
-     *     TrimmedException} if that befalls the first run; if a later one, the messages before it are the answer
+     * @param runs the runs in ascending log order, as {@link QueueIndex#locate} returns them
+     * @return a future that fails with a possibly wrapped {@link DamagedEntryException} or {@link TrimmedException} if
+     *     the first run is unreadable. If a later run is unreadable, it returns the messages before that run
      */
     public CompletableFuture<List<StoredMessage>> read(List<MessageRun> runs, long bytesMax) {
         return new Reading(runs, bytesMax).go(List.of());
@@ -79,7 +81,7 @@ public final class QueueReader {
             this.bytesMax = bytesMax;
         }
 
-        /** Takes what the entries and the cache give, then asks the disk for the first one that is missing. */
+        /** Collects messages from the fetched and cached entries, then reads the first missing entry from disk. */
         CompletableFuture<List<StoredMessage>> go(List<Entry> fetched) {
             while (next < runs.size() && (messages.isEmpty() || bytes < bytesMax)) {
                 MessageRun run = runs.get(next);
@@ -108,7 +110,8 @@ public final class QueueReader {
             boolean nearby = next + 1 < runs.size() && runs.get(next + 1).logIndex() - index <= near;
             return log.read(index, nearby ? DISK_READ_BYTES : 1)
                     .thenCompose(found -> {
-                        // The answer as well is kept for a while, and counted by the bytes of its messages.
+                        // Give each entry its own bytes, because the result is also retained for a while and is
+                        // accounted by message size.
                         List<Entry> entries = found.stream().map(Entry::owned).toList();
                         entries.forEach(entry -> read.keep(entry.index(), entry));
                         return go(entries);
@@ -136,9 +139,10 @@ public final class QueueReader {
         }
 
         /**
-         * Adds nothing of a batch whose topic is gone for good or whose bodies cannot be decompressed.
+         * Expands a run of a compact batch into the result. Adds nothing if the topic was purged or the bodies cannot
+         * be decompressed.
          *
-         * @param batchOrdinal of the batch's first message in its entry
+         * @param batchOrdinal the ordinal of the batch's first message in its log entry
          */
         private void expand(MessageRun run, CompactBatch batch, int batchOrdinal) {
             Optional<Expansion> expansion = topics.stored(batch.topicId())
@@ -183,7 +187,10 @@ public final class QueueReader {
         }
     }
 
-    /** Copied if little of the entry is meant: a view would keep all of it in memory. */
+    /**
+     * Returns a message's bytes, copied if they are a small part of the entry, because a view would keep the whole
+     * entry in memory.
+     */
     private static ByteBuffer own(PublishBatch batch, int position, int length) {
         ByteBuffer view = batch.encode().slice(position, length);
         return length >= batch.encode().remaining() / 4
