@@ -16,6 +16,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class RecordedGroupsTest implements Leadership {
@@ -45,6 +46,20 @@ class RecordedGroupsTest implements Leadership {
 
     private void pass(Duration time) {
         nowNanos += time.toNanos();
+    }
+
+    @Test
+    void aUserWithManyUnreplicatedRecordsDoesNotDisplaceThoseOfOthers() {
+        featureOn = false;
+        groups.setBroadcasts("quiet", "g", true);
+
+        for (int i = 0; i < 11_000; i++) {
+            recorder.put("busy", new UUID(1, i), 1);
+        }
+
+        assertThat(groups.broadcasts("g")).isTrue();
+        assertThat(recorder.get(new UUID(1, 0))).isZero();
+        assertThat(recorder.get(new UUID(1, 10_999))).isOne();
     }
 
     @Test

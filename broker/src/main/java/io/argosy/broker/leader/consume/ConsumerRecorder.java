@@ -5,12 +5,15 @@ import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.state.command.RecordConsumers;
 import io.argosy.broker.state.group.ConsumerRecords;
 import java.time.InstantSource;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 
 /**
  * The leader's view of the {@link ConsumerRecords}. A change is visible at once and is replicated in the background,
@@ -19,7 +22,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class ConsumerRecorder {
 
-    /** Beyond this number the oldest change is dropped. The consumer's next request repeats it. */
+    /** Maximum number of pending changes. The consumer's next request repeats a change that was dropped. */
     private static final int PENDING_MAX = 10_000;
 
     private final ConsumerRecords records;
@@ -80,7 +83,7 @@ public final class ConsumerRecorder {
             }
             pending.put(digest, new RecordConsumers.Change(user, digest, value));
             if (pending.size() > PENDING_MAX) {
-                pending.remove(pending.keySet().iterator().next());
+                dropOldChangesOfBusiestUser();
             }
         }
         flush();
@@ -113,6 +116,16 @@ public final class ConsumerRecorder {
             }
             workers.execute(this::flush);
         });
+    }
+
+    /** Drops the older half at once, so that the cost of finding the user is shared by many changes. */
+    private void dropOldChangesOfBusiestUser() {
+        List<RecordConsumers.Change> changes = Collections.max(
+                pending.values().stream()
+                        .collect(Collectors.groupingBy(RecordConsumers.Change::owner))
+                        .values(),
+                Comparator.comparingInt(List::size));
+        changes.subList(0, (changes.size() + 1) / 2).forEach(change -> pending.remove(change.digest()));
     }
 
     private void dropChangesOfEarlierTerm() {
