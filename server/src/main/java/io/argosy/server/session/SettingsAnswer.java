@@ -14,6 +14,7 @@ import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.Subscription;
 import io.argosy.proto.v2.SubscriptionEntry;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.protocol.LargeReceives;
 import io.argosy.wire.protocol.Statuses;
 import java.util.Optional;
@@ -53,15 +54,14 @@ public final class SettingsAnswer {
         record Malformed(String reason) implements Outcome {}
     }
 
-    /** @param largeReceives whether {@link LargeReceives} are offered to the client */
-    Outcome answer(Settings sent, boolean node, boolean largeReceives) {
+    Outcome answer(Settings sent, ClientHeaders client) {
         if (!ClientSightings.served(sent.getClientType())) {
             return new Outcome.Refused(Statuses.of(
                     Code.UNRECOGNIZED_CLIENT_TYPE, "this server has no clients of type " + sent.getClientType()));
         }
         return switch (sent.getPubSubCase()) {
             case PUBLISHING -> publishing(sent);
-            case SUBSCRIPTION -> subscription(sent, node, largeReceives);
+            case SUBSCRIPTION -> subscription(sent, client);
             case PUBSUB_NOT_SET -> new Outcome.Malformed("settings of neither a producer nor a consumer");
         };
     }
@@ -85,7 +85,7 @@ public final class SettingsAnswer {
         return accepted(sent.toBuilder().setPublishing(publishing).setBackoffPolicy(backoff));
     }
 
-    private Outcome subscription(Settings sent, boolean node, boolean largeReceives) {
+    private Outcome subscription(Settings sent, ClientHeaders client) {
         if (sent.getClientType() == ClientType.PRODUCER) {
             return new Outcome.Malformed("subscription settings of a producer");
         }
@@ -110,10 +110,10 @@ public final class SettingsAnswer {
                 // The broker keeps the order. A client with this flag would retry failed messages locally, and
                 // block the rest of the response meanwhile.
                 .setFifo(false)
-                .setReceiveBatchSize(largeReceives ? LargeReceives.ANNOUNCED_BATCH_SIZE : own.receiveBatchSize())
+                .setReceiveBatchSize(LargeReceives.isOfferedTo(client) ? LargeReceives.ANNOUNCED_BATCH_SIZE : own.receiveBatchSize())
                 .setLongPollingTimeout(duration(own.longPolling()));
         RetryPolicy.Builder backoff = RetryPolicy.newBuilder().setMaxAttempts(own.deliveryAttempts());
-        if (node) {
+        if (client.node()) {
             backoff.setExponentialBackoff(exponential(own.nodeRedelivery()));
         } else {
             CustomizedBackoff.Builder delays = CustomizedBackoff.newBuilder();

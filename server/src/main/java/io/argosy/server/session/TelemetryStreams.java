@@ -11,7 +11,6 @@ import io.argosy.server.session.SettingsAnswer.Outcome;
 import io.argosy.wire.grpc.FieldLimit;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.ClientHeaders;
-import io.argosy.wire.protocol.LargeReceives;
 import io.argosy.wire.protocol.NamesInRequests;
 import io.argosy.wire.protocol.NamesInRequests.Named;
 import io.argosy.wire.protocol.Statuses;
@@ -464,7 +463,7 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
             Settings sent = named.request();
             namespace = NamesInRequests.namespace(told, headers.namespace());
             apart = named.apart();
-            Outcome outcome = answer.answer(sent, headers.node(), LargeReceives.isOfferedTo(headers));
+            Outcome outcome = answer.answer(sent, headers);
             if (outcome instanceof Outcome.Accepted accepted) {
                 TelemetryCommand answered = TelemetryCommand.newBuilder()
                         .setStatus(Statuses.OK)

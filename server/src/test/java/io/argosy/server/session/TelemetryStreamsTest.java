@@ -258,7 +258,9 @@ final class TelemetryStreamsTest {
 
     @Test
     void nodeGetsExponentialDelays() {
-        SettingsAnswer.Outcome outcome = new SettingsAnswer(SettingsPolicy.DEFAULT).answer(CONSUMER, true, false);
+        Metadata node = new Metadata();
+        node.put(Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER), "grpc-node-js/1.9");
+        SettingsAnswer.Outcome outcome = new SettingsAnswer(SettingsPolicy.DEFAULT).answer(CONSUMER, ClientHeaders.of(node));
 
         assertThat(outcome)
                 .isInstanceOfSatisfying(
