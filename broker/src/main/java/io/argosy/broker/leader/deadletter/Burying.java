@@ -1,18 +1,18 @@
 package io.argosy.broker.leader.deadletter;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.leader.deadletter.DeadLetterCalls.Burial;
 import io.argosy.broker.leader.deadletter.DeadLetterCalls.Buried;
 import io.argosy.broker.leader.leases.Leases;
 import io.argosy.broker.leader.leases.LiveTerm;
 import io.argosy.broker.leader.leases.LiveTerm.Room;
+import io.argosy.broker.log.EditableMessage;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.QueueRef;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v2.Message;
 import io.argosy.server.session.ClientKey;
 import io.argosy.wire.name.ResourceNames;
+import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -36,7 +36,7 @@ public final class Burying {
     private final long offset;
     private final Consumer<Buried> answer;
 
-    private Message message = Message.getDefaultInstance();
+    private EditableMessage message = EditableMessage.empty();
     private int groupHash;
     private OptionalLong held = OptionalLong.empty();
     private String heldBy = "";
@@ -120,8 +120,8 @@ public final class Burying {
             return;
         }
         try {
-            message = Message.parseFrom(messages.get(0).bytes());
-        } catch (InvalidProtocolBufferException e) {
+            message = EditableMessage.parse(messages.get(0).bytes());
+        } catch (IOException e) {
             answer.accept(Buried.not(Burial.REFUSED, "the message cannot be read: " + e.getMessage()));
             return;
         }
@@ -179,8 +179,8 @@ public final class Burying {
             answer.accept(new Buried(
                     Burial.DONE,
                     "",
-                    message.getSystemProperties().getMessageId(),
-                    topic.isFifo() ? message.getSystemProperties().getMessageGroup() : "",
+                    message.id(),
+                    topic.isFifo() ? message.messageGroup() : "",
                     clientId,
                     held,
                     heldBy));

@@ -8,13 +8,13 @@ import static io.argosy.wire.name.LetterProperties.ORIGIN_OFFSET;
 import static io.argosy.wire.name.LetterProperties.ORIGIN_QUEUE;
 import static io.argosy.wire.name.LetterProperties.ORIGIN_TOPIC;
 import static io.argosy.wire.name.LetterProperties.REASON;
+import static io.argosy.wire.name.LetterProperties.RETURNS;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.leader.deadletter.DeadLetterCalls.Refusing;
 import io.argosy.broker.leader.leases.Leases;
 import io.argosy.broker.leader.leases.LiveTerm.Room;
+import io.argosy.broker.log.EditableMessage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishBatch;
@@ -26,12 +26,12 @@ import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.release.ReleaseApplier;
 import io.argosy.broker.state.topic.TopicOutcome;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v2.DeadLetterQueue;
-import io.argosy.proto.v2.Message;
 import io.argosy.wire.batch.BytesHash;
 import io.argosy.wire.name.LetterProperties;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.FailureText;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -255,7 +255,7 @@ public final class DeadLetters {
         }
         Release release;
         try {
-            Message message = Message.parseFrom(messages.get(0).bytes());
+            EditableMessage message = EditableMessage.parse(messages.get(0).bytes());
             Optional<TopicView> topic = letters.or(() -> leases.topics().topic(destination(dead, message)));
             if (topic.isEmpty() && destination(dead, message).equals(ResourceNames.RETRY_PREFIX + owner(dead))) {
                 // The copy of an orderly consumer goes to the dead-letter queue without creating the retry topic.
@@ -263,7 +263,7 @@ public final class DeadLetters {
                 return;
             }
             if (topic.isEmpty()) {
-                String name = message.getUserPropertiesOrDefault(ORIGIN_TOPIC, "?");
+                String name = message.property(ORIGIN_TOPIC, "?");
                 overOnLoop(
                         dead,
                         "topic " + name
@@ -278,7 +278,7 @@ public final class DeadLetters {
                 return;
             }
             release = dead.way.isRedrive() ? back(dead, topic.get(), message) : there(dead, topic.get(), message);
-        } catch (InvalidProtocolBufferException e) {
+        } catch (IOException e) {
             overOnLoop(dead, "it cannot be read: " + e.getMessage());
             return;
         }
@@ -330,58 +330,57 @@ public final class DeadLetters {
         return dead.queue.group().substring(ResourceNames.REDRIVE_PREFIX.length());
     }
 
-    private static String destination(Dead dead, Message letter) {
+    private static String destination(Dead dead, EditableMessage letter) {
         return Redrive.destination(owner(dead), letter);
     }
 
-    /** As it was before it became a letter, with the number of its returns. */
-    private Release back(Dead dead, TopicView origin, Message letter) {
-        Message.Builder message = Redrive.counted(letter);
-        LetterProperties.OF_LETTERS_ALONE.forEach(message::removeUserProperties);
-        message.getTopicBuilder().setName(origin.name());
-        message.getSystemPropertiesBuilder().clearDeadLetterQueue();
-        String queue = letter.getUserPropertiesOrDefault(ORIGIN_QUEUE, "0");
+    /** Restores the original message and counts the redrive. A count that is not a number is treated as 0. */
+    private Release back(Dead dead, TopicView origin, EditableMessage letter) {
         // Consumers read only queue 0 of a retry topic.
-        int queueId =
-                queue.matches("\\d{1,9}") && !ResourceNames.isRetries(origin.name()) ? Integer.parseInt(queue) : 0;
-        return release(dead, origin, Math.min(queueId, origin.queueCount() - 1), message.build());
+        int queueId = ResourceNames.isRetries(origin.name()) ? 0 : number(letter, ORIGIN_QUEUE);
+        letter.putProperty(RETURNS, Integer.toString(number(letter, RETURNS) + 1));
+        LetterProperties.OF_LETTERS_ALONE.forEach(letter::removeProperty);
+        letter.markRedriven(origin.name());
+        return release(dead, origin, Math.min(queueId, origin.queueCount() - 1), letter);
     }
 
-    private Release there(Dead dead, TopicView letters, Message original) {
-        String id = original.getSystemProperties().getMessageId();
+    private static int number(EditableMessage letter, String property) {
+        String text = letter.property(property, "0");
+        return text.matches("\\d{1,9}") ? Integer.parseInt(text) : 0;
+    }
+
+    private Release there(Dead dead, TopicView letters, EditableMessage letter) {
         // Its producer may call it otherwise.
         String topic = leases.topics()
                 .topic(dead.queue.topicId())
                 .map(TopicView::name)
-                .orElseGet(() -> original.getTopic().getName());
-        Message.Builder letter = original.toBuilder()
-                .putUserProperties(REASON, dead.reason)
-                .putUserProperties(ATTEMPTS, Integer.toString(dead.lease.attempt()))
-                .putUserProperties(ORIGIN_TOPIC, topic)
-                .putUserProperties(ORIGIN_MESSAGE_ID, id)
-                .putUserProperties(ORIGIN_QUEUE, Integer.toString(dead.queue.queueId()))
-                .putUserProperties(ORIGIN_OFFSET, Long.toString(dead.offset))
-                .removeUserProperties(LetterProperties.RETRY_TOPIC);
+                .orElseGet(letter::topic);
+        letter
+                .putProperty(REASON, dead.reason)
+                .putProperty(ATTEMPTS, Integer.toString(dead.lease.attempt()))
+                .putProperty(ORIGIN_TOPIC, topic)
+                .putProperty(ORIGIN_MESSAGE_ID, letter.id())
+                .putProperty(ORIGIN_QUEUE, Integer.toString(dead.queue.queueId()))
+                .putProperty(ORIGIN_OFFSET, Long.toString(dead.offset))
+                .removeProperty(LetterProperties.RETRY_TOPIC);
         String failure = dead.lease.failure();
         if (failure.isEmpty()) {
             // It may be the copy of an earlier letter.
-            letter.removeUserProperties(FAILURE).removeUserProperties(FAILURE_KIND);
+            letter.removeProperty(FAILURE).removeProperty(FAILURE_KIND);
         } else {
-            letter.putUserProperties(FAILURE, failure).putUserProperties(FAILURE_KIND, FailureText.kind(failure));
+            letter.putProperty(FAILURE, failure).putProperty(FAILURE_KIND, FailureText.kind(failure));
         }
-        letter.getTopicBuilder().setName(letters.name());
-        letter.getSystemPropertiesBuilder()
-                .setDeadLetterQueue(DeadLetterQueue.newBuilder().setTopic(topic).setMessageId(id));
-        return release(dead, letters, 0, letter.build());
+        letter.markDeadLettered(letters.name(), topic);
+        return release(dead, letters, 0, letter);
     }
 
-    private Release release(Dead dead, TopicView to, int queueId, Message message) {
-        ByteString bytes = message.toByteString();
-        String tag = message.getSystemProperties().getTag();
+    private Release release(Dead dead, TopicView to, int queueId, EditableMessage message) {
+        ByteBuffer bytes = message.serialize();
+        String tag = message.tag();
         long nowMillis = leases.clock().millis();
         PublishBatch batch = new PublishBatch.Builder(
-                        to.topicId(), queueId, nowMillis, ClientHash.NONE, 1, bytes.size())
-                .add(bytes.asReadOnlyByteBuffer(), 0, bytes.size(), tag.isEmpty() ? 0 : BytesHash.ofTag(tag))
+                        to.topicId(), queueId, nowMillis, ClientHash.NONE, 1, bytes.remaining())
+                .add(bytes, 0, bytes.remaining(), tag.isEmpty() ? 0 : BytesHash.ofTag(tag))
                 .build();
         Release.Settled source = new Release.Settled(
                 dead.queue.group(), dead.queue.topicId(), dead.queue.queueId(), dead.offset, dead.lease.nonce());

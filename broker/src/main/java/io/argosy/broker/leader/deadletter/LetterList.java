@@ -1,17 +1,17 @@
 package io.argosy.broker.leader.deadletter;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.leader.deadletter.DeadLetterCalls.Letter;
 import io.argosy.broker.leader.deadletter.DeadLetterCalls.Page;
 import io.argosy.broker.leader.leases.Leases;
+import io.argosy.broker.log.EditableMessage;
 import io.argosy.broker.state.filter.Filter;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.group.QueueRef;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v2.Message;
 import io.argosy.wire.name.LetterProperties;
 import io.argosy.wire.name.ResourceNames;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -89,12 +89,12 @@ public final class LetterList {
     }
 
     private static Letter letter(String group, int queueId, StoredMessage stored) {
-        Message message;
+        EditableMessage message;
         try {
-            message = Message.parseFrom(stored.bytes());
-        } catch (InvalidProtocolBufferException e) {
+            message = EditableMessage.parse(stored.bytes());
+        } catch (IOException e) {
             // It was scanned already, and is refused with its reason once it is to go back.
-            message = Message.getDefaultInstance();
+            message = EditableMessage.empty();
         }
         return new Letter(
                 queueId,
@@ -102,12 +102,12 @@ public final class LetterList {
                 Redrive.destination(group, message),
                 (int) number(message, LetterProperties.ORIGIN_QUEUE),
                 number(message, LetterProperties.ORIGIN_OFFSET),
-                message.getSystemProperties().getMessageGroup());
+                message.messageGroup());
     }
 
     /** What a producer may have written there counts as 0. */
-    private static long number(Message message, String property) {
-        String text = message.getUserPropertiesOrDefault(property, "0");
+    private static long number(EditableMessage message, String property) {
+        String text = message.property(property, "0");
         return text.matches("\\d{1,18}") ? Long.parseLong(text) : 0;
     }
 }

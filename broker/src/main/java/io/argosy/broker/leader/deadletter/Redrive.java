@@ -1,19 +1,16 @@
 package io.argosy.broker.leader.deadletter;
 
-import static io.argosy.wire.name.LetterProperties.RETURNS;
-
 import io.argosy.broker.leader.deadletter.DeadLetterCalls.Letter;
 import io.argosy.broker.leader.deadletter.DeadLetterCalls.Page;
 import io.argosy.broker.leader.deadletter.DeadLetterCalls.RedriveOptions;
 import io.argosy.broker.leader.deadletter.DeadLetterCalls.Redriven;
 import io.argosy.broker.leader.leases.Leases;
 import io.argosy.broker.leader.leases.LiveTerm.Room;
+import io.argosy.broker.log.EditableMessage;
 import io.argosy.broker.state.filter.Filter;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.QueueRef;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v2.Message;
-import io.argosy.server.remoting.RetryCounts;
 import io.argosy.wire.name.LetterProperties;
 import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayDeque;
@@ -144,18 +141,11 @@ public final class Redrive {
      *
      * @param group that owns the dead-letter queue
      */
-    static String destination(String group, Message letter) {
+    static String destination(String group, EditableMessage letter) {
         String retries = ResourceNames.RETRY_PREFIX + group;
-        return retries.equals(letter.getUserPropertiesOrDefault(LetterProperties.RETRY_TOPIC, ""))
+        return retries.equals(letter.property(LetterProperties.RETRY_TOPIC, ""))
                 ? retries
-                : letter.getUserPropertiesOrDefault(LetterProperties.ORIGIN_TOPIC, "");
-    }
-
-    /** The message to redrive, with all its attempts. A redrive count that is not a number is treated as 0. */
-    static Message.Builder counted(Message letter) {
-        String before = letter.getUserPropertiesOrDefault(RETURNS, "0");
-        int returns = before.matches("\\d{1,9}") ? Integer.parseInt(before) : 0;
-        return RetryCounts.reset(letter).toBuilder().putUserProperties(RETURNS, Integer.toString(returns + 1));
+                : letter.property(LetterProperties.ORIGIN_TOPIC, "");
     }
 
     private static boolean isAtItsEnd(Page page, int queueId) {

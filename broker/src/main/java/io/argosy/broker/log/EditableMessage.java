@@ -1,0 +1,80 @@
+package io.argosy.broker.log;
+
+import io.argosy.proto.v2.DeadLetterQueue;
+import io.argosy.proto.v2.Message;
+import io.argosy.server.remoting.RetryCounts;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/**
+ * A stored message, parsed so that the broker can read its attributes and store a changed copy. It hides the stored
+ * format, which is RocketMQ's {@code Message}, from the leader layer. Not thread-safe.
+ */
+public final class EditableMessage {
+
+    private Message.Builder message;
+
+    private EditableMessage(Message message) {
+        this.message = message.toBuilder();
+    }
+
+    /** @throws IOException if the bytes are not a message */
+    public static EditableMessage parse(ByteBuffer stored) throws IOException {
+        return new EditableMessage(Message.parseFrom(stored));
+    }
+
+    /** Returns a message without any attribute. */
+    public static EditableMessage empty() {
+        return new EditableMessage(Message.getDefaultInstance());
+    }
+
+    public String id() {
+        return message.getSystemProperties().getMessageId();
+    }
+
+    public String tag() {
+        return message.getSystemProperties().getTag();
+    }
+
+    public String messageGroup() {
+        return message.getSystemProperties().getMessageGroup();
+    }
+
+    /** Returns the topic under the name that the producer used. */
+    public String topic() {
+        return message.getTopic().getName();
+    }
+
+    public String property(String name, String defaultValue) {
+        return message.getUserPropertiesOrDefault(name, defaultValue);
+    }
+
+    public EditableMessage putProperty(String name, String value) {
+        message.putUserProperties(name, value);
+        return this;
+    }
+
+    public EditableMessage removeProperty(String name) {
+        message.removeUserProperties(name);
+        return this;
+    }
+
+    /** Addresses the message to a dead-letter queue, and records the topic that it comes from. */
+    public void markDeadLettered(String deadLetterTopic, String originTopic) {
+        DeadLetterQueue.Builder origin = DeadLetterQueue.newBuilder().setTopic(originTopic).setMessageId(id());
+        message.getTopicBuilder().setName(deadLetterTopic);
+        message.getSystemPropertiesBuilder().setDeadLetterQueue(origin);
+    }
+
+    /** Addresses a dead-letter message to the topic, and gives remoting consumers all their attempts again. */
+    public void markRedriven(String topic) {
+        message = RetryCounts.reset(message.build()).toBuilder();
+        message.getTopicBuilder().setName(topic);
+        message.getSystemPropertiesBuilder().clearDeadLetterQueue();
+    }
+
+    /** Returns the message in its stored format. */
+    public ByteBuffer serialize() {
+        return message.build().toByteString().asReadOnlyByteBuffer();
+    }
+}
