@@ -1,15 +1,33 @@
 /**
- * Which consumer has which message, as the leader decided ahead of the log.
+ * Tracks which consumer holds which message. The leader decides this ahead of the log and replicates its decisions.
  *
- * <p>What becomes of a message that was handed out: it is a {@code Delivery}, which {@code HeldMessages} keeps until
- * the group is done with it. Each attempt has an {@code End}, which says whether it counts. {@code Subscription}
- * chooses what a consumer gets next. While everything fails, {@code Outage} lets no attempt count, and few messages go
- * out.
+ * <p>{@code Subscription} chooses the messages that a consumer receives. {@code HeldMessages} keeps a {@code Delivery}
+ * for each of them until the consumer group has finished with it. A delivery has these states:
  *
- * <p>Two views of one thing: {@code AppliedProgress} is what the log said (applier thread; every replica),
- * {@code HeldMessages} is what a leader has decided ahead of it (loop thread; dropped with the term). Both change by
- * the same {@code ProgressChange}s, which the leader's {@code ChangeProposer} replicates in the order of its decisions,
- * one entry in flight.
+ * <ul>
+ *   <li>{@code OUT}: the message is leased, and invisible to other consumers until the lease expires.
+ *   <li>{@code COMES_AGAIN}: the lease has expired, and the message waits for redelivery.
+ *   <li>{@code TO_LETTERS}: the last attempt has ended, and the message is being moved to the dead-letter queue.
+ * </ul>
+ *
+ * <pre>
+ * from         to           event
+ * (none)       OUT          a consumer receives the message, or a new leader loads its lease
+ * OUT          OUT          the lease is renewed, changed or negatively acknowledged, or its consumer is gone
+ * OUT          COMES_AGAIN  the lease expires and attempts remain, or the response was never sent
+ * OUT          TO_LETTERS   the lease of the last attempt expires
+ * COMES_AGAIN  OUT          the message is redelivered, or reserved for a move to the dead-letter queue
+ * any          (none)       the message is acknowledged, dead-lettered, skipped or deleted by retention
+ * </pre>
+ *
+ * <p>Each attempt without an acknowledgement has an {@code End}, which determines whether it counts towards the maximum
+ * number of attempts. While all messages of a consumer group fail, {@code Outage} counts no attempt and limits
+ * deliveries to occasional trials.
+ *
+ * <p>The same state exists twice. {@code AppliedProgress} is the applied state, which the applier thread of every
+ * replica maintains. {@code HeldMessages} is the leader's view, which the loop thread owns and discards when the term
+ * ends. Both change by the same {@code ProgressChange}s. {@code ChangeProposer} replicates these in the order of the
+ * leader's decisions, with one entry in flight.
  */
 @NullMarked
 package io.argosy.broker.leader.leases;
