@@ -26,8 +26,8 @@ import io.argosy.broker.leader.retention.Keeping;
 import io.argosy.broker.leader.retention.Retention;
 import io.argosy.broker.leader.retention.RetentionConfig;
 import io.argosy.broker.leader.session.ClientRegistry;
-import io.argosy.broker.leader.session.ProducerQuestions;
 import io.argosy.broker.leader.share.SharedQueues;
+import io.argosy.broker.leader.session.QuestionSource;
 import io.argosy.broker.leader.timer.AskedTransactions;
 import io.argosy.broker.leader.timer.Delays;
 import io.argosy.broker.leader.timer.DueMessages;
@@ -253,7 +253,7 @@ public final class Leading {
      *
      * @param questions gets what knows the questions to producers
      */
-    public AskedTransactions begin(Consumer<ProducerQuestions.Source> questions, Lifecycle lifecycle) {
+    public AskedTransactions begin(Consumer<QuestionSource> questions, Lifecycle lifecycle) {
         DueMessages due = lifecycle.add(
                 "delayed messages",
                 new DueMessages(

@@ -9,7 +9,7 @@ import io.argosy.broker.state.group.AppliedProgress;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ConsumerMode;
-import io.argosy.proto.v2.ClientType;
+import io.argosy.server.session.ClientKind;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -63,10 +63,10 @@ public final class OffsetConsumers {
     void record() {
         Set<String> remotingGroups = remoting.names();
         Map<String, String> byOffset =
-                new HashMap<>(clients.usersByGroup((type, program) -> type == ClientType.PULL_CONSUMER));
+                new HashMap<>(clients.usersByGroup((type, program) -> type == ClientKind.PULL_CONSUMER));
         remotingGroups.forEach(group -> remoting.user(group).ifPresent(user -> byOffset.put(group, user)));
         recorded.onlyConnected(byOffset);
-        clients.usersByGroup((type, program) -> type != ClientType.PULL_CONSUMER || program.isArgosy())
+        clients.usersByGroup((type, program) -> type != ClientKind.PULL_CONSUMER || program.isArgosy())
                 .forEach((group, user) -> {
                     if (!remotingGroups.contains(group)) {
                         recorded.setBroadcasts(user, group, false);

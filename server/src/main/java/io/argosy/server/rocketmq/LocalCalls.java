@@ -16,7 +16,7 @@ import io.argosy.proto.v2.QueryRouteRequest;
 import io.argosy.proto.v2.QueryRouteResponse;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.Status;
-import io.argosy.server.session.ClientSightings;
+import io.argosy.server.session.ClientKind;
 import io.argosy.server.session.SessionGate.Claim;
 import io.argosy.server.session.TelemetryStreams;
 import io.argosy.wire.name.Namespaces;
@@ -146,7 +146,8 @@ public final class LocalCalls {
         ClientType type = request.getClientType();
         String group = request.getGroup().getName();
         boolean consumer = type != ClientType.PRODUCER && type != ClientType.CLIENT_TYPE_UNSPECIFIED;
-        if (!ClientSightings.served(type)) {
+        Optional<ClientKind> kind = ClientKind.ofNumber(request.getClientTypeValue());
+        if (kind.isEmpty()) {
             call.refuse(Code.UNRECOGNIZED_CLIENT_TYPE, "this server has no clients of type " + type);
             return;
         }
@@ -160,7 +161,7 @@ public final class LocalCalls {
             if (mayNot(call, Claim.ofGroup(consumer ? group : ""))) {
                 return;
             }
-            telemetry.seen(call.headers(), type, consumer ? group : "");
+            telemetry.seen(call.headers(), kind.get(), consumer ? group : "");
         }
         call.next(HeartbeatResponse.newBuilder().setStatus(Statuses.OK).build().toByteString());
         call.complete();

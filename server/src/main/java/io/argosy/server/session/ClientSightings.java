@@ -1,8 +1,5 @@
 package io.argosy.server.session;
 
-import io.argosy.proto.v2.ClientType;
-import io.argosy.proto.v2.Resource;
-import io.argosy.proto.v2.SubscriptionEntry;
 import java.util.List;
 
 /** Told of each client's signs of life, by its {@link ClientKey}; called on network threads, must not block. */
@@ -11,20 +8,20 @@ public interface ClientSightings {
     /** For servers that need not know which clients are alive. */
     ClientSightings IGNORED = new ClientSightings() {
         @Override
-        public void seen(String client, ClientType type, String group) {}
+        public void seen(String client, ClientKind kind, String group) {}
 
         @Override
         public void gone(String client) {}
     };
 
     /** @param group of a consumer, else empty */
-    void seen(String client, ClientType type, String group);
+    void seen(String client, ClientKind kind, String group);
 
     /** What a consumer reads, of its settings; told after {@link #seen}. */
-    default void subscribed(String client, List<SubscriptionEntry> subscriptions) {}
+    default void subscribed(String client, List<TopicSubscription> subscriptions) {}
 
     /** What a producer writes, of its settings; told after {@link #seen}. */
-    default void publishes(String client, List<Resource> topics) {}
+    default void publishes(String client, List<String> topics) {}
 
     /** What a client is and where it runs; told after {@link #seen}. */
     default void described(String client, ClientProgram program) {}
@@ -32,11 +29,6 @@ public interface ClientSightings {
     /** The client said goodbye. */
     void gone(String client);
 
-    /** Whether this server has anything for clients of that type. */
-    static boolean served(ClientType type) {
-        return switch (type) {
-            case CLIENT_TYPE_UNSPECIFIED, PRODUCER, PUSH_CONSUMER, SIMPLE_CONSUMER, PULL_CONSUMER -> true;
-            case LITE_PUSH_CONSUMER, LITE_SIMPLE_CONSUMER, UNRECOGNIZED -> false;
-        };
-    }
+    /** A consumer's subscription to a topic, with a tag expression or an SQL92 condition. */
+    record TopicSubscription(String topic, boolean sql, String expression) {}
 }

@@ -55,7 +55,7 @@ public final class SettingsAnswer {
     }
 
     Outcome answer(Settings sent, ClientHeaders client) {
-        if (!ClientSightings.served(sent.getClientType())) {
+        if (ClientKind.ofNumber(sent.getClientTypeValue()).isEmpty()) {
             return new Outcome.Refused(Statuses.of(
                     Code.UNRECOGNIZED_CLIENT_TYPE, "this server has no clients of type " + sent.getClientType()));
         }

@@ -4,9 +4,12 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.FilterType;
+import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.Settings;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.session.ClientSightings.TopicSubscription;
 import io.argosy.server.session.SettingsAnswer.Outcome;
 import io.argosy.wire.grpc.FieldLimit;
 import io.argosy.wire.name.Namespaces;
@@ -198,13 +201,22 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
                 .or(() -> connectionProblem(headers, connection));
     }
 
+    private static List<TopicSubscription> subscriptions(Settings sent) {
+        return sent.getSubscription().getSubscriptionsList().stream()
+                .map(entry -> new TopicSubscription(
+                        entry.getTopic().getName(),
+                        entry.getExpression().getType() == FilterType.SQL,
+                        entry.getExpression().getExpression()))
+                .toList();
+    }
+
     private String key(ClientHeaders headers) {
         return ClientKey.of(gate.identify(headers), headers.clientId());
     }
 
     /** A sign of life of a client that came another way. */
-    public void seen(ClientHeaders headers, ClientType type, String group) {
-        sightings.seen(key(headers), type, group);
+    public void seen(ClientHeaders headers, ClientKind kind, String group) {
+        sightings.seen(key(headers), kind, group);
     }
 
     /** The client said goodbye: the next stream that it opens ends once its settings are answered. */
@@ -495,11 +507,10 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
             boolean renamed = isRenamed();
             if (!late && !renamed) {
                 sightings.seen(
-                        client,
-                        sent.getClientType(),
+                        client, ClientKind.ofNumber(sent.getClientTypeValue()).orElseThrow(),
                         sent.getSubscription().getGroup().getName());
-                sightings.subscribed(client, sent.getSubscription().getSubscriptionsList());
-                sightings.publishes(client, sent.getPublishing().getTopicsList());
+                sightings.subscribed(client, subscriptions(sent));
+                sightings.publishes(client, sent.getPublishing().getTopicsList().stream().map(Resource::getName).toList());
                 sightings.described(client, ClientProgram.of(headers, call.getAttributes(), namespace));
                 countAs(client);
             }

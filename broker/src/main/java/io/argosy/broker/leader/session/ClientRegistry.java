@@ -9,12 +9,8 @@ import io.argosy.broker.state.filter.Filter;
 import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ClientSighting;
 import io.argosy.proto.v1.TopicFilter;
-import io.argosy.proto.v2.ClientType;
-import io.argosy.proto.v2.FilterExpression;
-import io.argosy.proto.v2.FilterType;
-import io.argosy.proto.v2.Resource;
-import io.argosy.proto.v2.SubscriptionEntry;
 import io.argosy.server.session.ClientKey;
+import io.argosy.server.session.ClientKind;
 import io.argosy.server.session.ClientProgram;
 import io.argosy.server.session.ClientSightings;
 import java.time.Duration;
@@ -134,7 +130,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         /** It only lost its connection to this replica: it may talk to another one. */
         volatile boolean goneFromHere;
 
-        volatile ClientType type = ClientType.CLIENT_TYPE_UNSPECIFIED;
+        volatile ClientKind type = ClientKind.UNSPECIFIED;
         volatile String group = "";
         /** Empty if that is not known. Written under the monitor. */
         volatile Optional<TopicList> reads = Optional.empty();
@@ -169,7 +165,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
 
         /** Programs that only ask for a route never do. */
         boolean saidWhatItIs() {
-            return replica != 0 || type != ClientType.CLIENT_TYPE_UNSPECIFIED;
+            return replica != 0 || type != ClientKind.UNSPECIFIED;
         }
 
         boolean comesOn(Object connection) {
@@ -283,7 +279,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     }
 
     @Override
-    public void seen(String clientId, ClientType type, String group) {
+    public void seen(String clientId, ClientKind type, String group) {
         touch(clientId);
         Client client = clients.get(clientId);
         if (client != null && (client.type != type || !client.group.equals(group) || client.replica != self)) {
@@ -304,16 +300,11 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     }
 
     @Override
-    public void subscribed(String clientId, List<SubscriptionEntry> subscriptions) {
+    public void subscribed(String clientId, List<TopicSubscription> subscriptions) {
         Client client = clients.get(clientId);
         if (client != null) {
             Map<String, Expression> wanted = new HashMap<>();
-            for (SubscriptionEntry entry : subscriptions) {
-                FilterExpression expression = entry.getExpression();
-                wanted.put(
-                        entry.getTopic().getName(),
-                        new Expression(expression.getType() == FilterType.SQL, expression.getExpression()));
-            }
+            subscriptions.forEach(each -> wanted.put(each.topic(), new Expression(each.sql(), each.expression())));
             uses(client, lists.keep(ClientKey.user(clientId), wanted), true);
         }
     }
@@ -333,7 +324,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
             }
         }
         unused.ifPresent(lists::release);
-        if (reads && client.type == ClientType.SIMPLE_CONSUMER) {
+        if (reads && client.type == ClientKind.SIMPLE_CONSUMER) {
             list.ifPresent(topics -> subscribedListeners.forEach(
                     listener -> listener.accept(client.group, topics.filters().keySet())));
         }
@@ -348,11 +339,11 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     }
 
     @Override
-    public void publishes(String clientId, List<Resource> topics) {
+    public void publishes(String clientId, List<String> topics) {
         Client client = clients.get(clientId);
         if (client != null) {
             Map<String, Expression> written = new HashMap<>();
-            topics.forEach(topic -> written.put(topic.getName(), Expression.ALL));
+            topics.forEach(topic -> written.put(topic, Expression.ALL));
             uses(client, written.isEmpty() ? Optional.empty() : lists.keep(ClientKey.user(clientId), written), false);
         }
     }
@@ -464,7 +455,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     public SortedMap<String, SortedSet<String>> pulling(String topic, Predicate<String> hasProgress) {
         SortedMap<String, SortedSet<String>> found = new TreeMap<>();
         clients.forEach((key, client) -> {
-            if (client.type == ClientType.PULL_CONSUMER && lives(client)) {
+            if (client.type == ClientKind.PULL_CONSUMER && lives(client)) {
                 boolean told = client.reads
                         .filter(list -> list.filters().containsKey(topic))
                         .isPresent();
@@ -568,7 +559,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     }
 
     /** Returns the consumer groups that have a living client whose type and program match, with one such client's user. */
-    public Map<String, String> usersByGroup(BiPredicate<ClientType, ClientProgram> matches) {
+    public Map<String, String> usersByGroup(BiPredicate<ClientKind, ClientProgram> matches) {
         Map<String, String> users = new HashMap<>();
         clients.forEach((key, client) -> {
             if (!client.group.isEmpty() && matches.test(client.type, client.program) && lives(client)) {
@@ -702,8 +693,8 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
             client.goneFromHere = false;
         }
         // Without a type it is a sign of life, and nothing else about the client has changed.
-        if (sighting.getClientType() != ClientType.CLIENT_TYPE_UNSPECIFIED_VALUE && clients.get(key) == client) {
-            client.type = type(sighting);
+        if (sighting.getClientType() != ClientKind.UNSPECIFIED.number() && clients.get(key) == client) {
+            client.type = ClientKind.ofNumber(sighting.getClientType()).orElse(ClientKind.UNSPECIFIED);
             client.group = sighting.getGroup();
             uses(client, list(ClientKey.user(key), sighting), true);
             if (sighting.getReplicaId() != 0) {
@@ -739,7 +730,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
                     // First, because it may change while it is written.
                     client.untold = false;
                     client.toldSeenNanos = seenNanos;
-                    sighting.setClientType(number(client.type)).setGroup(client.group);
+                    sighting.setClientType(client.type.number()).setGroup(client.group);
                     if (listsBytes[0] >= LISTS_BYTES_MAX) {
                         client.untold = true;
                     } else {
@@ -825,13 +816,4 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         return lists.keep(user, wanted);
     }
 
-    /** An unrecognised type has no number. */
-    private static int number(ClientType type) {
-        return type == ClientType.UNRECOGNIZED ? ClientType.CLIENT_TYPE_UNSPECIFIED_VALUE : type.getNumber();
-    }
-
-    private static ClientType type(ClientSighting sighting) {
-        ClientType type = ClientType.forNumber(sighting.getClientType());
-        return type == null ? ClientType.CLIENT_TYPE_UNSPECIFIED : type;
-    }
 }

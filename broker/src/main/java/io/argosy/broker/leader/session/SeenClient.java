@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.session;
 
-import io.argosy.proto.v2.ClientType;
+import io.argosy.server.session.ClientKind;
 import io.argosy.server.session.ClientProgram;
 import java.time.Duration;
 import java.util.Collection;
@@ -20,7 +20,7 @@ import java.util.List;
 public record SeenClient(
         String clientId,
         String user,
-        ClientType type,
+        ClientKind type,
         String group,
         SomeTopics topics,
         ClientProgram program,

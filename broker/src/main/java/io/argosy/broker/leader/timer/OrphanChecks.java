@@ -4,7 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.Leadership.View;
 import io.argosy.broker.leader.core.WorkingMemory;
-import io.argosy.broker.leader.session.ProducerQuestions;
+import io.argosy.broker.leader.session.QuestionSource;
 import io.argosy.broker.state.command.Until;
 import io.argosy.broker.state.message.DeliveryEncoder;
 import io.argosy.broker.state.message.DeliveryFacts;
@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * questions as these take, and tell which ones they got; only those count. What the leader knows of it goes with its
  * term: the next one begins again.
  */
-public final class OrphanChecks implements ProducerQuestions.Source, AskedTransactions, AutoCloseable {
+public final class OrphanChecks implements QuestionSource, AskedTransactions, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(OrphanChecks.class);
 

@@ -6,7 +6,6 @@ import io.argosy.proto.v1.ClientEnd;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.ListClientsRequest;
 import io.argosy.proto.v1.ListClientsResponse;
-import io.argosy.proto.v2.ClientType;
 import io.argosy.wire.access.Right.Action;
 import io.argosy.wire.access.Right.Resource;
 import java.util.ArrayList;
@@ -60,9 +59,7 @@ record ClientCommands(ClientRegistry clients) {
         ClientInfo.Builder info = ClientInfo.newBuilder()
                 .setClientId(client.clientId())
                 .setClientType(
-                        client.type() == ClientType.UNRECOGNIZED
-                                ? 0
-                                : client.type().getNumber())
+                        client.type().number())
                 .setGroup(client.group())
                 .addAllTopics(client.topics().names().stream()
                         .filter(topic -> whole || operator.seesTopic(topic))

@@ -11,7 +11,7 @@ import io.argosy.proto.v1.ChangeStageResponse;
 import io.argosy.proto.v1.DescribeLeftRequest;
 import io.argosy.proto.v1.DescribeLeftResponse;
 import io.argosy.proto.v1.Left;
-import io.argosy.proto.v2.ClientType;
+import io.argosy.server.session.ClientKind;
 import java.time.InstantSource;
 
 /** A broker group that leaves the cluster; at its leader. */
@@ -55,7 +55,7 @@ final class StageCommands {
 
     private long producers() {
         return parts.leading().clients().list("", Integer.MAX_VALUE, "").stream()
-                .filter(client -> client.type() == ClientType.PRODUCER && client.end() == SeenClient.End.NONE)
+                .filter(client -> client.type() == ClientKind.PRODUCER && client.end() == SeenClient.End.NONE)
                 .count();
     }
 

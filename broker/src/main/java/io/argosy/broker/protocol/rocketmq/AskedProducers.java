@@ -3,7 +3,6 @@ package io.argosy.broker.protocol.rocketmq;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.Leadership.View;
 import io.argosy.broker.leader.core.Timers;
-import io.argosy.broker.leader.session.ProducerQuestions;
 import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ClientReportAck;
 import io.argosy.proto.v1.ProducerQuestion;

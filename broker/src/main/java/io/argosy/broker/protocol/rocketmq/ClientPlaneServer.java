@@ -5,7 +5,6 @@ import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.quota.UserQuotas;
 import io.argosy.broker.leader.session.ClientRegistry;
-import io.argosy.broker.leader.session.ProducerQuestions;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.ClassicGrpc;
 import io.argosy.proto.v2.Status;

@@ -7,7 +7,6 @@ import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.Steps;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.session.ClientRegistry;
-import io.argosy.broker.leader.session.ProducerQuestions;
 import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ClientReportAck;
 import io.argosy.proto.v1.RefusedClient;

@@ -9,13 +9,10 @@ import io.argosy.broker.leader.session.ClientRegistry.RefusedFilter;
 import io.argosy.broker.state.filter.Filter;
 import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ClientSighting;
-import io.argosy.proto.v2.ClientType;
-import io.argosy.proto.v2.FilterExpression;
-import io.argosy.proto.v2.FilterType;
-import io.argosy.proto.v2.Resource;
-import io.argosy.proto.v2.SubscriptionEntry;
 import io.argosy.server.session.ClientKey;
+import io.argosy.server.session.ClientKind;
 import io.argosy.server.session.ClientProgram;
+import io.argosy.server.session.ClientSightings.TopicSubscription;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -84,14 +81,12 @@ class ClientRegistryTest {
 
     @Test
     void onlyPullConsumersThatTellOfATopicOrWhoseGroupHasProgressThereMayHaveItsOffsets() {
-        List<SubscriptionEntry> orders = List.of(SubscriptionEntry.newBuilder()
-                .setTopic(Resource.newBuilder().setName("orders"))
-                .build());
-        clients.seen("tells", ClientType.PULL_CONSUMER, "audit");
-        clients.seen("silent", ClientType.PULL_CONSUMER, "billing");
-        clients.seen("elsewhere", ClientType.PULL_CONSUMER, "mail");
-        clients.seen("push", ClientType.PUSH_CONSUMER, "billing");
-        clients.seen("simple", ClientType.SIMPLE_CONSUMER, "billing");
+        List<TopicSubscription> orders = List.of(new TopicSubscription("orders", false, ""));
+        clients.seen("tells", ClientKind.PULL_CONSUMER, "audit");
+        clients.seen("silent", ClientKind.PULL_CONSUMER, "billing");
+        clients.seen("elsewhere", ClientKind.PULL_CONSUMER, "mail");
+        clients.seen("push", ClientKind.PUSH_CONSUMER, "billing");
+        clients.seen("simple", ClientKind.SIMPLE_CONSUMER, "billing");
         List.of("tells", "push", "simple").forEach(id -> clients.subscribed(id, orders));
 
         assertThat(clients.pulling("orders", "billing"::equals)).hasToString("{audit=[tells], billing=[silent]}");
@@ -105,9 +100,9 @@ class ClientRegistryTest {
     @Test
     void twoUsersWithTheSameIdAreTwoClients() {
         clients.touch(OF_SHOP, first);
-        clients.seen(OF_SHOP, ClientType.PUSH_CONSUMER, "billing");
+        clients.seen(OF_SHOP, ClientKind.PUSH_CONSUMER, "billing");
         clients.touch(OF_NEIGHBOUR, second);
-        clients.seen(OF_NEIGHBOUR, ClientType.PUSH_CONSUMER, "own");
+        clients.seen(OF_NEIGHBOUR, ClientKind.PUSH_CONSUMER, "own");
 
         clients.gone(OF_NEIGHBOUR);
 
@@ -279,15 +274,10 @@ class ClientRegistryTest {
     }
 
     private void subscribe(String clientId, int topics, String condition) {
-        clients.seen(clientId, ClientType.PUSH_CONSUMER, "g");
-        List<SubscriptionEntry> entries = new ArrayList<>();
+        clients.seen(clientId, ClientKind.PUSH_CONSUMER, "g");
+        List<TopicSubscription> entries = new ArrayList<>();
         for (int i = 1; i <= topics; i++) {
-            entries.add(SubscriptionEntry.newBuilder()
-                    .setTopic(Resource.newBuilder().setName("t" + i))
-                    .setExpression(FilterExpression.newBuilder()
-                            .setType(FilterType.SQL)
-                            .setExpression(condition + i))
-                    .build());
+            entries.add(new TopicSubscription("t" + i, true, condition + i));
         }
         clients.subscribed(clientId, entries);
     }
@@ -375,7 +365,7 @@ class ClientRegistryTest {
         subscribe("other", 99, "a = ");
         assertThat(memory.bytes()).as("another list of the same filters").isBetween(one + 1, one + one / 2);
 
-        clients.publishes("c1", List.of(Resource.newBuilder().setName("t").build()));
+        clients.publishes("c1", List.of("t"));
         nanos.addAndGet(ClientRegistry.EXPIRY.toNanos());
         clients.expire();
         assertThat(memory.bytes()).isZero();
@@ -407,15 +397,11 @@ class ClientRegistryTest {
         ClientRegistry many = new ClientRegistry(nanos::get, new WorkingMemory(1 << 30).of(Use.SUBSCRIPTIONS));
         for (int client = 0; client < 100; client++) {
             String clientId = "c" + client;
-            many.seen(clientId, ClientType.PUSH_CONSUMER, "g" + client);
+            many.seen(clientId, ClientKind.PUSH_CONSUMER, "g" + client);
             many.subscribed(
                     clientId,
                     IntStream.range(0, 1_000)
-                            .mapToObj(topic -> SubscriptionEntry.newBuilder()
-                                    .setTopic(Resource.newBuilder().setName("topic-" + topic))
-                                    .setExpression(FilterExpression.newBuilder().setExpression(clientId))
-                                    .build())
-                            .toList());
+                            .mapToObj(topic -> new TopicSubscription("topic-" + topic, false, clientId)).toList());
         }
         Set<String> told = new HashSet<>();
         int reports = 0;
@@ -446,16 +432,16 @@ class ClientRegistryTest {
     @Test
     void operatorsSeeWhatAClientOfAnotherReplicaDoes() {
         ClientRegistry follower = new ClientRegistry(2, nanos::get, memory);
-        follower.seen("p1", ClientType.PRODUCER, "");
+        follower.seen("p1", ClientKind.PRODUCER, "");
         follower.subscribed("p1", List.of());
-        follower.publishes("p1", List.of(Resource.newBuilder().setName("orders").build()));
+        follower.publishes("p1", List.of("orders"));
         follower.described("p1", GO);
 
         clients.merge(follower.report(true));
         nanos.addAndGet(Duration.ofSeconds(3).toNanos());
 
         SeenClient seen = only(clients);
-        assertThat(seen.type()).isEqualTo(ClientType.PRODUCER);
+        assertThat(seen.type()).isEqualTo(ClientKind.PRODUCER);
         assertThat(seen.topics().names()).containsExactly("orders");
         assertThat(seen.program()).isEqualTo(GO);
         assertThat(seen.replica()).isEqualTo(2);
@@ -465,10 +451,10 @@ class ClientRegistryTest {
 
     @Test
     void operatorsSeeForAnHourWhoLeftAndHow() {
-        clients.seen("c1", ClientType.PUSH_CONSUMER, "g1");
+        clients.seen("c1", ClientKind.PUSH_CONSUMER, "g1");
         clients.touch("c1", first);
         clients.gone("c1");
-        clients.seen("c2", ClientType.PUSH_CONSUMER, "g2");
+        clients.seen("c2", ClientKind.PUSH_CONSUMER, "g2");
         clients.touch("c2", second);
         clients.ended("c2", second);
         pass(600);
@@ -496,9 +482,9 @@ class ClientRegistryTest {
 
     @Test
     void aClientThatCameBackIsThere() {
-        clients.seen("c1", ClientType.PUSH_CONSUMER, "g1");
+        clients.seen("c1", ClientKind.PUSH_CONSUMER, "g1");
         clients.gone("c1");
-        clients.seen("c1", ClientType.PUSH_CONSUMER, "g1");
+        clients.seen("c1", ClientKind.PUSH_CONSUMER, "g1");
 
         assertThat(only(clients).end()).isEqualTo(SeenClient.End.NONE);
     }
@@ -506,7 +492,7 @@ class ClientRegistryTest {
     /** Only a leader hears of clients that went on elsewhere. */
     @Test
     void aNewLeaderDoesNotSayThatClientsOfOthersFellSilent() {
-        clients.seen("c1", ClientType.PUSH_CONSUMER, "g1");
+        clients.seen("c1", ClientKind.PUSH_CONSUMER, "g1");
         clients.touch("c1", first);
         clients.ended("c1", first);
         pass(20);
@@ -519,7 +505,7 @@ class ClientRegistryTest {
 
     @Test
     void manyClientsAreListedInPages() {
-        IntStream.range(0, 25_000).forEach(i -> clients.seen("c" + i, ClientType.PRODUCER, ""));
+        IntStream.range(0, 25_000).forEach(i -> clients.seen("c" + i, ClientKind.PRODUCER, ""));
         Set<String> listed = new HashSet<>();
         String after = "";
         for (List<SeenClient> page = clients.list(after, 1000, "");

@@ -3,7 +3,7 @@ package io.argosy.broker.protocol.rocketmq;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.broker.leader.session.ProducerQuestions;
+import io.argosy.broker.leader.session.QuestionSource;
 import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ProducerQuestion;
 import io.argosy.proto.v2.ClientType;
@@ -33,7 +33,7 @@ class AskedProducersTest {
     private static final int AT_ONCE = 1000;
 
     /** Has many questions, and crosses out those that were asked. */
-    private static final class Source implements ProducerQuestions.Source {
+    private static final class Source implements QuestionSource {
 
         final Queue<Long> left = new ConcurrentLinkedQueue<>();
         final Set<Long> asked = ConcurrentHashMap.newKeySet();

@@ -10,7 +10,7 @@ import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.publish.OtherPlaces;
 import io.argosy.broker.leader.retention.LogRoom;
 import io.argosy.broker.leader.retention.RetentionConfig;
-import io.argosy.broker.leader.session.ProducerQuestions;
+import io.argosy.broker.leader.session.QuestionSource;
 import io.argosy.broker.leader.timer.Timer;
 import io.argosy.broker.leader.upgrade.LevelHold;
 import io.argosy.broker.log.MessageLog;
@@ -65,7 +65,7 @@ final class Life implements Loops, Timers {
     private final long nanoOffset;
     private final Deque<Runnable> held = new ArrayDeque<>();
     private boolean alive = true;
-    private ProducerQuestions.Source questions = (report, answer) -> answer.accept(List.of());
+    private QuestionSource questions = (report, answer) -> answer.accept(List.of());
     /** Questions that producers got here since the last report. */
     private List<Long> asked = List.of();
 

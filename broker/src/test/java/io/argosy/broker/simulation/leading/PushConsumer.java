@@ -1,12 +1,12 @@
 package io.argosy.broker.simulation.leading;
 
-import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueRequest;
 import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueResponse;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
+import io.argosy.server.session.ClientKind;
 import io.argosy.wire.protocol.LeaseRenewal;
 import java.util.HashMap;
 import java.util.List;
@@ -59,8 +59,8 @@ final class PushConsumer extends ReadingClient {
     }
 
     @Override
-    ClientType type() {
-        return ClientType.PUSH_CONSUMER;
+    ClientKind type() {
+        return ClientKind.PUSH_CONSUMER;
     }
 
     @Override

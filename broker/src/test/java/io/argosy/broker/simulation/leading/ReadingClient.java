@@ -9,14 +9,14 @@ import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.AckMessageResponse;
 import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
 import io.argosy.proto.v2.ChangeInvisibleDurationResponse;
-import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.Status;
-import io.argosy.proto.v2.SubscriptionEntry;
+import io.argosy.server.session.ClientKind;
+import io.argosy.server.session.ClientSightings.TopicSubscription;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -61,7 +61,7 @@ abstract class ReadingClient extends ClientProcess {
         this.expressions = new TreeMap<>(expressions);
     }
 
-    abstract ClientType type();
+    abstract ClientKind type();
 
     abstract String habits();
 
@@ -95,11 +95,7 @@ abstract class ReadingClient extends ClientProcess {
                 .subscribed(
                         name,
                         expressions.entrySet().stream()
-                                .map(entry -> SubscriptionEntry.newBuilder()
-                                        .setTopic(resource(entry.getKey()))
-                                        .setExpression(tags(entry.getValue()))
-                                        .build())
-                                .toList());
+                                .map(entry -> new TopicSubscription(entry.getKey(), false, entry.getValue())).toList());
     }
 
     @Override

@@ -1,10 +1,10 @@
 package io.argosy.broker.simulation.leading;
 
-import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
+import io.argosy.server.session.ClientKind;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -38,8 +38,8 @@ final class SimpleConsumer extends ReadingClient {
     }
 
     @Override
-    ClientType type() {
-        return ClientType.SIMPLE_CONSUMER;
+    ClientKind type() {
+        return ClientKind.SIMPLE_CONSUMER;
     }
 
     @Override

@@ -1,7 +1,8 @@
-package io.argosy.broker.leader.session;
+package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.leader.core.Timers;
+import io.argosy.broker.leader.session.QuestionSource;
 import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ProducerQuestion;
 import io.argosy.proto.v1.TopicProducers;
@@ -45,21 +46,10 @@ public final class ProducerQuestions {
     /** In one report: the leader looks for questions of each. */
     private static final int TOPICS_MAX = 10_000;
 
-    /** Knows what is to be asked. */
-    public interface Source {
-
-        /**
-         * The next questions for the replica that reports; none if this one does not lead.
-         *
-         * @param answer on any thread
-         */
-        void next(ClientReport report, Consumer<List<ProducerQuestion>> answer);
-    }
-
     private final ProducerStreams producers;
     private final Timers timers;
     private final AtomicInteger turn = new AtomicInteger();
-    private volatile Optional<Source> source = Optional.empty();
+    private volatile Optional<QuestionSource> source = Optional.empty();
 
     public ProducerQuestions(ProducerStreams producers, Timers timers) {
         this.producers = producers;
@@ -67,7 +57,7 @@ public final class ProducerQuestions {
     }
 
     /** Once, at the start. */
-    public void comeFrom(Source given) {
+    public void comeFrom(QuestionSource given) {
         source = Optional.of(given);
     }
 

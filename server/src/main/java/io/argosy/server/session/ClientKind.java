@@ -1,0 +1,29 @@
+package io.argosy.server.session;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The kinds of client that servers support. The ordinal is the number of the corresponding RocketMQ client type, which
+ * reports between replicas and admin responses carry, so the order must not change.
+ */
+public enum ClientKind {
+    UNSPECIFIED,
+    PRODUCER,
+    PUSH_CONSUMER,
+    SIMPLE_CONSUMER,
+    PULL_CONSUMER;
+
+    private static final List<ClientKind> ALL = List.of(values());
+
+    /** Returns the kind of a RocketMQ client type; empty if servers do not support that type. */
+    public static Optional<ClientKind> ofNumber(int number) {
+        return number >= 0 && number < ALL.size() ? Optional.of(ALL.get(number)) : Optional.empty();
+    }
+
+    /** Returns the number of the RocketMQ client type. */
+    @SuppressWarnings("EnumOrdinal") // ClientKindTest pins the numbers.
+    public int number() {
+        return ordinal();
+    }
+}
