@@ -1,5 +1,8 @@
 package io.argosy.broker.leader;
 
+import io.argosy.broker.api.BatchReads;
+import io.argosy.broker.api.QueueAssignments;
+import io.argosy.broker.leader.consume.BatchLocator;
 import io.argosy.broker.leader.consume.ConsumerRecorder;
 import io.argosy.broker.leader.consume.Consuming;
 import io.argosy.broker.leader.consume.Consuming.Move;
@@ -26,8 +29,8 @@ import io.argosy.broker.leader.retention.Keeping;
 import io.argosy.broker.leader.retention.Retention;
 import io.argosy.broker.leader.retention.RetentionConfig;
 import io.argosy.broker.leader.session.ClientRegistry;
-import io.argosy.broker.leader.share.SharedQueues;
 import io.argosy.broker.leader.session.QuestionSource;
+import io.argosy.broker.leader.share.SharedQueues;
 import io.argosy.broker.leader.timer.AskedTransactions;
 import io.argosy.broker.leader.timer.Delays;
 import io.argosy.broker.leader.timer.DueMessages;
@@ -148,7 +151,7 @@ public final class Leading {
                                 uses,
                                 state.progress(),
                                 clients,
-                                new DeliveryEncoder(parts.group),
+                                parts.group,
                                 parts.loops.workers(),
                                 parts.answers,
                                 parts.memory,
@@ -302,10 +305,6 @@ public final class Leading {
         return dueMessages.orElseThrow().deliverWhatIsDue(time);
     }
 
-    public InstantSource clock() {
-        return parts.clock;
-    }
-
     public TopicDoor topicDoor() {
         return topicDoor;
     }
@@ -356,8 +355,24 @@ public final class Leading {
         return consuming;
     }
 
-    public SharedQueues sharedQueues() {
-        return sharedQueues;
+    public QueueAssignments assignments() {
+        return (context, request, completion) -> {
+            sharedQueues.assign(context, request, completion);
+            consuming.subscribed(request.group(), request.topic());
+        };
+    }
+
+    public BatchReads batchReads() {
+        return new BatchLocator(consuming, parts.state.queues(), clients);
+    }
+
+    /** Returns the name of the broker group. */
+    public String group() {
+        return parts.group;
+    }
+
+    public InstantSource clock() {
+        return parts.clock;
     }
 
     public Members members() {

@@ -61,7 +61,8 @@ public final class EditableMessage {
 
     /** Addresses the message to a dead-letter queue, and records the topic that it comes from. */
     public void markDeadLettered(String deadLetterTopic, String originTopic) {
-        DeadLetterQueue.Builder origin = DeadLetterQueue.newBuilder().setTopic(originTopic).setMessageId(id());
+        DeadLetterQueue.Builder origin =
+                DeadLetterQueue.newBuilder().setTopic(originTopic).setMessageId(id());
         message.getTopicBuilder().setName(deadLetterTopic);
         message.getSystemPropertiesBuilder().setDeadLetterQueue(origin);
     }

@@ -110,7 +110,8 @@ public final class SettingsAnswer {
                 // The broker keeps the order. A client with this flag would retry failed messages locally, and
                 // block the rest of the response meanwhile.
                 .setFifo(false)
-                .setReceiveBatchSize(LargeReceives.isOfferedTo(client) ? LargeReceives.ANNOUNCED_BATCH_SIZE : own.receiveBatchSize())
+                .setReceiveBatchSize(
+                        LargeReceives.isOfferedTo(client) ? LargeReceives.ANNOUNCED_BATCH_SIZE : own.receiveBatchSize())
                 .setLongPollingTimeout(duration(own.longPolling()));
         RetryPolicy.Builder backoff = RetryPolicy.newBuilder().setMaxAttempts(own.deliveryAttempts());
         if (client.node()) {

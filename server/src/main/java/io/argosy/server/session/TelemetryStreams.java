@@ -507,10 +507,15 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
             boolean renamed = isRenamed();
             if (!late && !renamed) {
                 sightings.seen(
-                        client, ClientKind.ofNumber(sent.getClientTypeValue()).orElseThrow(),
+                        client,
+                        ClientKind.ofNumber(sent.getClientTypeValue()).orElseThrow(),
                         sent.getSubscription().getGroup().getName());
                 sightings.subscribed(client, subscriptions(sent));
-                sightings.publishes(client, sent.getPublishing().getTopicsList().stream().map(Resource::getName).toList());
+                sightings.publishes(
+                        client,
+                        sent.getPublishing().getTopicsList().stream()
+                                .map(Resource::getName)
+                                .toList());
                 sightings.described(client, ClientProgram.of(headers, call.getAttributes(), namespace));
                 countAs(client);
             }

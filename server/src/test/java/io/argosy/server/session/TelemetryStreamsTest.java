@@ -260,7 +260,8 @@ final class TelemetryStreamsTest {
     void nodeGetsExponentialDelays() {
         Metadata node = new Metadata();
         node.put(Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER), "grpc-node-js/1.9");
-        SettingsAnswer.Outcome outcome = new SettingsAnswer(SettingsPolicy.DEFAULT).answer(CONSUMER, ClientHeaders.of(node));
+        SettingsAnswer.Outcome outcome =
+                new SettingsAnswer(SettingsPolicy.DEFAULT).answer(CONSUMER, ClientHeaders.of(node));
 
         assertThat(outcome)
                 .isInstanceOfSatisfying(

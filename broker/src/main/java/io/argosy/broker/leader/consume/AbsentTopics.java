@@ -1,8 +1,8 @@
 package io.argosy.broker.leader.consume;
 
 import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.leader.leases.EventLoop;
-import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.topic.Topics;
 import io.argosy.broker.state.topic.Topics.Change;
 import io.argosy.server.listener.ByteBudget;
@@ -64,7 +64,8 @@ final class AbsentTopics {
     }
 
     /** @param again the receive from its beginning, for when the topic is there */
-    void await(String topic, String group, ByteBudget slots, long untilNanos, ResponseSink sink, Runnable again) {
+    void await(
+            String topic, String group, ByteBudget slots, long untilNanos, PendingRequest completion, Runnable again) {
         if (topics.topic(topic).isPresent()) {
             again.run();
             return;
@@ -77,18 +78,18 @@ final class AbsentTopics {
                     group);
         }
         if (!slots.take(1)) {
-            sink.reject(ErrorCode.TOO_MANY_REQUESTS, "too many receive requests are waiting for messages");
+            completion.reject(ErrorCode.TOO_MANY_REQUESTS, "too many receive requests are waiting for messages");
             return;
         }
         Wait wait = new Wait(topic, slots, again);
         waiting.computeIfAbsent(topic, absent -> new LinkedHashSet<>()).add(wait);
         wait.timeout = Optional.of(consuming.loop().at(untilNanos, () -> {
             leave(wait);
-            sink.reject(
+            completion.reject(
                     ErrorCode.MESSAGE_NOT_FOUND,
                     "there is no topic " + topic + " yet; it is created when the first message is sent");
         }));
-        sink.onCancel(() -> consuming.loop().execute(() -> leave(wait)));
+        completion.onCancel(() -> consuming.loop().execute(() -> leave(wait)));
     }
 
     private void appeared(String topic) {

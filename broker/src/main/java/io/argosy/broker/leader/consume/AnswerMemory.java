@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.consume;
 
+import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.leader.leases.EventLoop;
-import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.server.listener.ByteBudget;
 import java.util.Optional;
 
@@ -83,7 +83,7 @@ final class AnswerMemory {
      *
      * @param over runs instead if it does not come in time, or the client is gone
      */
-    void await(EventLoop loop, long untilNanos, ResponseSink sink, Runnable taken, Runnable over) {
+    void await(EventLoop loop, long untilNanos, PendingRequest completion, Runnable taken, Runnable over) {
         long bytes = neededBytes;
         ByteBudget.Waiting waiting = budget.await(
                         bytes,
@@ -99,6 +99,6 @@ final class AnswerMemory {
             }
         };
         timeout = Optional.of(loop.at(untilNanos, giveUp));
-        sink.onCancel(() -> loop.execute(giveUp));
+        completion.onCancel(() -> loop.execute(giveUp));
     }
 }

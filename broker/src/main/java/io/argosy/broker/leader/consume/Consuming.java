@@ -1,10 +1,12 @@
 package io.argosy.broker.leader.consume;
 
-import com.google.protobuf.Parser;
 import io.argosy.broker.api.BrokerError;
-import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.MessageLeases;
+import io.argosy.broker.api.Offsets;
+import io.argosy.broker.api.PendingRequest;
+import io.argosy.broker.api.QueueReads;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.leader.core.Proposals.Outcome;
@@ -29,8 +31,6 @@ import io.argosy.broker.leader.leases.QueueMessages;
 import io.argosy.broker.leader.leases.Scout;
 import io.argosy.broker.leader.publish.Inputs;
 import io.argosy.broker.leader.session.ClientLiveness;
-import io.argosy.broker.protocol.rocketmq.LeaderCall;
-import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ResolveDeletion;
 import io.argosy.broker.state.command.Undo;
@@ -41,20 +41,10 @@ import io.argosy.broker.state.group.ForgetTopic;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.group.QueueRef;
-import io.argosy.broker.state.message.DeliveryEncoder;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.broker.state.topic.Topics;
-import io.argosy.proto.v1.RenewLeasesRequest;
-import io.argosy.proto.v2.AckMessageRequest;
-import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
-import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueRequest;
-import io.argosy.proto.v2.GetOffsetRequest;
-import io.argosy.proto.v2.PullMessageRequest;
-import io.argosy.proto.v2.QueryOffsetRequest;
-import io.argosy.proto.v2.ReceiveMessageRequest;
-import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.raft.RaftNode;
 import io.argosy.server.forwarding.HandleOrigin;
 import io.argosy.server.listener.ByteBudget;
@@ -87,6 +77,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
     /**
      * What consuming stands on.
      *
+     * @param brokerGroup the name of this broker group
      * @param workers a few threads that may wait for the store and encode messages
      * @param answerBytes memory for answers, shared with everything else that clients read
      * @param memory for what is known of messages while this replica leads
@@ -101,7 +92,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
             TopicUse uses,
             AppliedProgress applied,
             ClientLiveness liveness,
-            DeliveryEncoder encoder,
+            String brokerGroup,
             Executor workers,
             ByteBudget answerBytes,
             WorkingMemory memory,
@@ -133,12 +124,12 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
     private final EventLoop loop;
     private final ChangeProposer proposer;
     private final LiveTerm term;
-    private final AckCalls acks;
+    private final LeaseCalls leaseCalls;
     private final DeadLetters deadLetters;
     private final PullCalls pulls;
     private final StartOffsets starts = new StartOffsets(this);
     private final ReadPositions positions = new ReadPositions();
-    private final AbsentTopics absentTopics;
+
     private final GroupPolicies policies;
     private final Leases leases;
     /** A consumer has asked for messages, so the loop is told of each new one. */
@@ -161,7 +152,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
 
     Consuming(Parts parts, ConsumeConfig config, QueueMessages queueMessages, EventLoop loop) {
         this.parts = parts;
-        this.brokerGroup = HandleOrigin.mark(parts.encoder().storeHost());
+        this.brokerGroup = HandleOrigin.mark(parts.brokerGroup());
         this.config = config;
         this.parkingSlots = new ByteBudget(config.parkedMax(), 0);
         this.queueMessages = queueMessages;
@@ -203,9 +194,9 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
                 parts.proposals(),
                 parts.liveness());
         this.deadLetters = new DeadLetters(leases, parts.attempts().letterRetention());
-        this.acks = new AckCalls(this);
+
         this.pulls = new PullCalls(this);
-        this.absentTopics = new AbsentTopics(this, parts.topics());
+        this.leaseCalls = new LeaseCalls(this, new AbsentTopics(this, parts.topics()));
         term.onEnd(pulls::termEnded);
         proposer.onLost(() -> term.restart(parts.leadership().view()));
         loop.onTurnEnd(() -> {
@@ -316,11 +307,6 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         starts.subscribed(group, topic);
     }
 
-    /** Returns whether an operator has paused the group. Any replica, any thread. */
-    public boolean isPaused(String group) {
-        return policies.pause(group, parts.clock().millis()).isPresent();
-    }
-
     /** Returns where the consumers that this replica serves by offset last read. */
     public ReadPositions positions() {
         return positions;
@@ -330,82 +316,63 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         return starts;
     }
 
-    /** Runs the action once the group is in the log, or tells the sink why it is not. Any thread. */
-    public void withGroup(String group, ResponseSink sink, Runnable action) {
+    /** Runs the action once the group is in the log, or tells the completion why it is not. Any thread. */
+    public void withGroup(String group, PendingRequest completion, Runnable action) {
         if (parts.applied().exists(group)) {
             action.run();
             return;
         }
-        loop.execute(() -> term.whenLeading(
-                () -> {
-                    if (proposer.overloaded()) {
-                        sink.reject(ChangeProposer.refusal());
-                    } else {
-                        term.mention(group);
-                        whenCommitted(sink, action);
-                    }
-                },
-                sink::notLeader));
-    }
-
-    /** Runs the action once all that the proposer was given is committed, or tells the sink why it is not. */
-    void whenCommitted(ResponseSink sink, Runnable action) {
-        proposer.answer(outcome -> {
-            if (outcome.isDone()) {
-                action.run();
-            } else if (outcome instanceof Proposals.Outcome.NotLeader) {
-                sink.notLeader();
+        onLeaderLoop(completion, () -> {
+            if (proposer.overloaded()) {
+                completion.reject(ChangeProposer.refusal());
             } else {
-                sink.reject(ErrorCode.HA_NOT_AVAILABLE, "the log accepts no entries now; retry the request");
+                term.mention(group);
+                whenCommitted(completion, action);
             }
         });
     }
 
-    /** How the group comes to that offset, of which classic consumers say that they have read all before it. */
-    ProgressChange movedTo(QueueRef queue, long offset) {
-        Optional<QueueProgress> opened = parts.applied().copyOf(queue).filter(QueueProgress::opened);
-        if (opened.isEmpty()) {
-            return new ProgressChange.PullCommitted(offset);
-        }
-        return offset < opened.get().base()
-                ? new ProgressChange.Sought(offset, opened.get().handlesFrom())
-                : new ProgressChange.Skipped(offset);
+    /** Runs the action on the loop if this replica leads, and otherwise ends the request. Any thread. */
+    void onLeaderLoop(PendingRequest completion, Runnable action) {
+        loop.execute(() -> term.whenLeading(action, completion::notLeader));
     }
 
-    public LeaderCall receiveMessage() {
-        return looking(ReceiveMessageRequest.parser(), this::receive);
+    /** Runs the action on a worker after a quorum has confirmed the leadership. Requests share a round. Any thread. */
+    void afterQuorumRound(PendingRequest completion, Runnable action) {
+        onLeaderLoop(completion, () -> {
+            CompletableFuture<Void> unused = term.confirmation()
+                    .thenRunAsync(action, parts.workers())
+                    .whenComplete((done, failure) -> {
+                        if (failure != null) {
+                            completion.notLeader();
+                        }
+                    });
+        });
     }
 
-    private void receive(CallContext context, ReceiveMessageRequest request, ResponseSink sink) {
-        try {
-            ReceiveCall.begin(this, request, context, sink);
-        } catch (BrokerError refusal) {
-            String topic = request.getMessageQueue().getTopic().getName();
-            if (refusal.code() != ErrorCode.TOPIC_NOT_FOUND || !absentTopics.mayAppear(topic)) {
-                sink.reject(refusal);
-                return;
+    /** Runs the action once all that the proposer was given is committed, or tells the completion why it is not. */
+    void whenCommitted(PendingRequest completion, Runnable action) {
+        proposer.answer(outcome -> {
+            if (outcome.isDone()) {
+                action.run();
+            } else if (outcome instanceof Proposals.Outcome.NotLeader) {
+                completion.notLeader();
+            } else {
+                completion.reject(ErrorCode.HA_NOT_AVAILABLE, "the log accepts no entries now; retry the request");
             }
-            String group = request.getGroup().getName();
-            long sinceNanos = loop.nanoTime();
-            long untilNanos = Requests.pollUntilNanos(
-                    request.hasLongPollingTimeout(), request.getLongPollingTimeout(), context, sinceNanos);
-            loop.execute(() -> absentTopics.await(topic, group, parkingSlots(context), untilNanos, sink, () -> {
-                long waitedNanos = context.waitedNanos() + loop.nanoTime() - sinceNanos;
-                receive(context.waited(waitedNanos), request, sink);
-            }));
-        }
+        });
     }
 
-    public LeaderCall ackMessage() {
-        return looking(AckMessageRequest.parser(), acks::ack);
+    public MessageLeases leases() {
+        return leaseCalls;
     }
 
-    public LeaderCall renewLeases() {
-        return looking(RenewLeasesRequest.parser(), acks::renew);
+    public QueueReads reads() {
+        return pulls;
     }
 
-    public LeaderCall changeInvisibleDuration() {
-        return looking(ChangeInvisibleDurationRequest.parser(), acks::change);
+    public Offsets offsets() {
+        return new OffsetCalls(this);
     }
 
     /** For messages that are acknowledged together with what was made of them. */
@@ -415,26 +382,6 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
             consumed = true;
             claims.claim(inputs, context, answer);
         };
-    }
-
-    public LeaderCall forwardToDeadLetters() {
-        return looking(ForwardMessageToDeadLetterQueueRequest.parser(), acks::forward);
-    }
-
-    public LeaderCall pullMessage() {
-        return looking(PullMessageRequest.parser(), pulls::pull);
-    }
-
-    public LeaderCall updateOffset() {
-        return LeaderCall.reading(UpdateOffsetRequest.parser(), pulls::update);
-    }
-
-    public LeaderCall getOffset() {
-        return LeaderCall.reading(GetOffsetRequest.parser(), pulls::get);
-    }
-
-    public LeaderCall queryOffset() {
-        return LeaderCall.reading(QueryOffsetRequest.parser(), pulls::query);
     }
 
     /** How a group goes on elsewhere. */
@@ -658,13 +605,9 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
                         }));
     }
 
-    /** The call looks what there is, and must hear of what comes after that. */
-    private <Q> LeaderCall looking(Parser<Q> parser, LeaderCall.OfRequest<Q> call) {
-        LeaderCall reading = LeaderCall.reading(parser, call);
-        return (context, request, sink) -> {
-            consumed = true;
-            reading.handle(context, request, sink);
-        };
+    /** Notifies the loop of new messages from now on. A request must call this before it looks at a queue. */
+    void watchQueues() {
+        consumed = true;
     }
 
     /** New messages can be read; on the applier thread. */

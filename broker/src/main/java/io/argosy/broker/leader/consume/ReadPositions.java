@@ -44,11 +44,6 @@ public final class ReadPositions {
         recorder = Optional.of(consumers);
     }
 
-    /** Returns the reader of a pull consumer, which any replica may serve. */
-    public Reader reader(Caller caller, TopicView topic, int queueId) {
-        return reader(caller, topic, queueId, false);
-    }
-
     Reader reader(Caller caller, TopicView topic, int queueId, boolean remoting) {
         String user = caller.identity().user();
         // The digest alone identifies a consumer record, so it includes the user.
@@ -59,13 +54,13 @@ public final class ReadPositions {
     }
 
     /** Returns the error text for a request with an offset of the deleted topic. */
-    public static String recreated(String topic, long offset, long firstOffset) {
+    static String recreated(String topic, long offset, long firstOffset) {
         return "topic " + topic + " was deleted and created again, and offset " + offset
                 + " belongs to the deleted topic; continue at offset " + firstOffset;
     }
 
     /** One client in one queue. */
-    public final class Reader {
+    final class Reader {
 
         private final RecentEntries.Key key;
         private final int topicId;
@@ -82,7 +77,7 @@ public final class ReadPositions {
         }
 
         /** Returns whether the client stopped reading a deleted topic of the same name at this offset. */
-        public boolean isOfDeletedTopic(long offset) {
+        boolean isOfDeletedTopic(long offset) {
             return last().filter(last -> last.topicId != topicId && last.contains(offset))
                     .isPresent();
         }
@@ -99,7 +94,7 @@ public final class ReadPositions {
         }
 
         /** Records a request and the offset at which its response tells the client to continue. */
-        public void read(long requested, long next) {
+        void read(long requested, long next) {
             long deletedOffset = last().map(known -> known.topicId == topicId ? known.deletedOffset : known.next)
                     .filter(offset -> offset > next)
                     .orElse(0L);

@@ -1,9 +1,12 @@
 package io.argosy.broker.leader.consume;
 
-import com.google.protobuf.ByteString;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.DeliveredMessage;
 import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.MessageLeases.LeaseMode;
+import io.argosy.broker.api.MessageLeases.ReceiveRequest;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.core.TopicUse.Use;
 import io.argosy.broker.leader.leases.ChangeProposer;
@@ -16,20 +19,16 @@ import io.argosy.broker.leader.leases.LiveTerm.Room;
 import io.argosy.broker.leader.leases.Outage;
 import io.argosy.broker.leader.leases.ReceiptHandle;
 import io.argosy.broker.leader.leases.Subscription;
-import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.command.GroupSettings.Pause;
 import io.argosy.broker.state.command.Stage;
 import io.argosy.broker.state.filter.Filter;
 import io.argosy.broker.state.group.Lease;
-import io.argosy.broker.state.message.DeliveryEncoder;
 import io.argosy.broker.state.message.DeliveryFacts;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.raft.RaftNode;
 import io.argosy.server.forwarding.HandleOrigin;
 import io.argosy.wire.name.Namespaces;
-import io.argosy.wire.protocol.LargeReceives;
 import io.argosy.wire.protocol.LeaseRenewal;
 import io.argosy.wire.route.RouteSource.Place;
 import java.time.Duration;
@@ -44,7 +43,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One ReceiveMessage, from its arrival to its answer. Lives on the loop, but for loading and encoding messages.
+ * One receive request, from its arrival to its completion. Runs on the loop; workers load messages and complete it.
  *
  * <p>An answer with messages leaves after a quorum round that began after the request arrived (D21): a deposed leader
  * hands out nothing. Waiting costs a timer and a place in a queue. Messages that find no room in memory are visible
@@ -74,7 +73,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
     private final String clientId;
     private final Filter filter;
     private final CallContext context;
-    private final ResponseSink sink;
+    private final Completion<List<DeliveredMessage>> completion;
     private final AnswerMemory memory;
 
     private Optional<Room> room = Optional.empty();
@@ -82,35 +81,31 @@ final class ReceiveCall implements LiveTerm.Waiter {
     private boolean parked;
     private boolean over;
 
-    private ReceiveCall(Consuming consuming, ReceiveMessageRequest request, CallContext context, ResponseSink sink) {
+    private ReceiveCall(
+            Consuming consuming,
+            ReceiveRequest request,
+            CallContext context,
+            Completion<List<DeliveredMessage>> completion) {
         Requests.clientId(context);
         this.consuming = consuming;
         this.context = context;
-        this.sink = sink;
+        this.completion = completion;
         this.memory = new AnswerMemory(
                 consuming.parts().answerBytes().of(context.identity().user()), ConsumeConfig.ANSWER_BYTES_MAX);
-        this.group = consuming.parts().uses().group(context, request.getGroup().getName());
-        this.topic = consuming
-                .parts()
-                .uses()
-                .get(context, Use.READ, request.getMessageQueue().getTopic().getName());
-        this.filter = Requests.filter(request.getFilterExpression());
+        this.group = consuming.parts().uses().group(context, request.source().group());
+        this.topic =
+                consuming.parts().uses().get(context, Use.READ, request.source().topic());
+        this.filter = request.selector().compile();
         this.clientId = consuming.holder(context);
-        this.messagesMax = LargeReceives.isRequested(request) && !Requests.ourClient(context)
-                ? LargeReceives.MESSAGES_MAX
-                : Requests.batchSize(request.getBatchSize(), context);
-        this.autoRenew = request.getAutoRenew();
-        this.renews = LeaseRenewal.isAnnounced(request);
-        this.invisibleMillis = autoRenew ? 0 : Requests.receiveInvisibleMillis(request.getInvisibleDuration());
-        this.attemptKey = request.getAttemptId().isEmpty()
-                ? 0
-                : HandleOrigin.hashOf(clientId + '\n' + request.getAttemptId()) | 1;
+        this.messagesMax = Requests.batchSize(request.messagesMax());
+        this.autoRenew = request.mode() != LeaseMode.TIMED;
+        this.renews = request.mode() == LeaseMode.RENEWABLE;
+        this.invisibleMillis = autoRenew ? 0 : Requests.receiveInvisibleMillis(request.invisibleDuration());
+        this.attemptKey =
+                request.attemptId().isEmpty() ? 0 : HandleOrigin.hashOf(clientId + '\n' + request.attemptId()) | 1;
         long askedNanos = consuming.loop().nanoTime() - context.waitedNanos();
         long untilNanos = Requests.pollUntilNanos(
-                request.hasLongPollingTimeout(),
-                request.getLongPollingTimeout(),
-                context,
-                consuming.loop().nanoTime());
+                request.waitMax(), context, consuming.loop().nanoTime());
         long turnNanos = autoRenew ? Long.MAX_VALUE : turnNanos();
         this.pollUntilNanos = untilNanos - askedNanos > turnNanos ? askedNanos + turnNanos : untilNanos;
     }
@@ -127,14 +122,18 @@ final class ReceiveCall implements LiveTerm.Waiter {
     }
 
     /** On any thread. */
-    static void begin(Consuming consuming, ReceiveMessageRequest request, CallContext context, ResponseSink sink) {
-        ReceiveCall call = new ReceiveCall(consuming, request, context, sink);
-        consuming.loop().execute(() -> consuming.term().whenLeading(call::enter, sink::notLeader));
+    static void begin(
+            Consuming consuming,
+            ReceiveRequest request,
+            CallContext context,
+            Completion<List<DeliveredMessage>> completion) {
+        ReceiveCall call = new ReceiveCall(consuming, request, context, completion);
+        consuming.onLeaderLoop(completion, call::enter);
     }
 
     private void enter() {
         consuming.term().mention(group);
-        consuming.term().enter(group, topic, this::entered, sink::notLeader);
+        consuming.term().enter(group, topic, this::entered, completion::notLeader);
     }
 
     private void entered(Room opened) {
@@ -165,7 +164,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
             leave();
             nothing();
         }));
-        sink.onCancel(() -> consuming.loop().execute(() -> {
+        completion.onCancel(() -> consuming.loop().execute(() -> {
             if (parked) {
                 leave();
                 over = true;
@@ -189,7 +188,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
 
     @Override
     public boolean tryAgain() {
-        if (over || sink.cancelled()) {
+        if (over || completion.cancelled()) {
             unpark();
             memory.giveBack();
             return true;
@@ -269,7 +268,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
 
     private void awaitMemory() {
         unpark();
-        memory.await(consuming.loop(), pollUntilNanos, sink, this::memoryCame, () -> {
+        memory.await(consuming.loop(), pollUntilNanos, completion, this::memoryCame, () -> {
             refuse(ErrorCode.TOO_MANY_REQUESTS, AnswerMemory.NONE);
             room.orElseThrow().wake();
         });
@@ -279,7 +278,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
         Room opened = room.orElseThrow();
         if (opened.closed()) {
             memory.giveBack();
-            sink.notLeader();
+            completion.notLeader();
         } else {
             entered(opened);
         }
@@ -288,7 +287,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
     @Override
     public void notLeader() {
         unpark();
-        sink.notLeader();
+        completion.notLeader();
     }
 
     @Override
@@ -353,7 +352,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
     private void refuse(BrokerError refusal) {
         over = true;
         memory.giveBack();
-        sink.reject(refusal);
+        completion.reject(refusal);
     }
 
     private void deliver(HandOut handOut) {
@@ -383,7 +382,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
             } else {
                 consuming.term().responses().remove(handOut);
                 memory.giveBack();
-                sink.notLeader();
+                completion.notLeader();
             }
         });
     }
@@ -410,15 +409,15 @@ final class ReceiveCall implements LiveTerm.Waiter {
             consuming.loop().execute(() -> takeBack(handOut, Optional.of(loaded), false));
             return;
         }
-        List<ByteString> messages = new ArrayList<>();
+        List<DeliveredMessage> messages = new ArrayList<>();
         for (int i = 0; i < handOut.slices().size(); i++) {
             for (StoredMessage message : loaded.messages(i)) {
-                messages.add(encode(handOut.slices().get(i), message));
+                messages.add(delivered(handOut.slices().get(i), message));
             }
         }
-        boolean reaches = !messages.isEmpty() && !sink.cancelled();
+        boolean reaches = !messages.isEmpty() && !completion.cancelled();
         if (reaches) {
-            Answers.received(sink, messages, consuming.parts().clock().millis());
+            completion.complete(messages);
             consuming.parts().liveness().took(clientId, messages.size());
         }
         memory.giveBack();
@@ -429,12 +428,11 @@ final class ReceiveCall implements LiveTerm.Waiter {
         }
     }
 
-    private ByteString encode(Slice slice, StoredMessage message) {
+    private DeliveredMessage delivered(Slice slice, StoredMessage message) {
         long groupHash = room.orElseThrow().subscription.held.groupHash();
         String handle = ReceiptHandle.of(slice.queue().ref, groupHash, message.offset(), slice.lease())
                 .encode(consuming.brokerGroup());
-        DeliveryEncoder encoder = consuming.parts().encoder();
-        return encoder.response(
+        return new DeliveredMessage(
                 message.bytes(),
                 new DeliveryFacts(
                         Namespaces.strip(context.namespace(), topic.name()),
@@ -452,8 +450,8 @@ final class ReceiveCall implements LiveTerm.Waiter {
         if (opened.closed()) {
             enterAgain(() -> takeBack(handOut, loading, answered), () -> {
                 consuming.term().responses().remove(handOut);
-                if (!answered && !sink.cancelled()) {
-                    sink.notLeader();
+                if (!answered && !completion.cancelled()) {
+                    completion.notLeader();
                 }
             });
             return;
@@ -487,7 +485,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
                 opened.subscription.held.lost(queueId, min);
             }
         }
-        if (!answered && !sink.cancelled()) {
+        if (!answered && !completion.cancelled()) {
             if (loading.filter(Loading::foundNoMemory).isPresent()) {
                 over = false;
                 awaitMemory();
@@ -555,7 +553,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
         if (cause instanceof RaftNode.NotLeaderException) {
-            sink.notLeader();
+            completion.notLeader();
             // If this replica goes on leading, the messages were not delivered.
             consuming.loop().execute(() -> takeBackUnanswered(handOut));
         } else {

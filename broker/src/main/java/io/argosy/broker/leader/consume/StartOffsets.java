@@ -1,10 +1,10 @@
 package io.argosy.broker.leader.consume;
 
+import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.leader.core.RecentEntries;
 import io.argosy.broker.leader.leases.ChangeProposer;
 import io.argosy.broker.leader.leases.LiveTerm;
 import io.argosy.broker.leader.leases.QueueMessages;
-import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.group.AppliedProgress;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueRef;
@@ -48,7 +48,7 @@ final class StartOffsets {
      * Commits the end of every queue if the group starts at the latest message and has not read the topic, and then
      * runs the action on a worker. All queues are committed together, so a queue without an offset was added later.
      */
-    void commitIfLatest(String group, TopicView topic, ResponseSink sink, Runnable action) {
+    void commitIfLatest(String group, TopicView topic, PendingRequest completion, Runnable action) {
         if (topic.name().startsWith(ResourceNames.RETRY_PREFIX)
                 || !consuming.policies().startsAtTheEnd(group)
                 || consuming.parts().applied().hasBegun(group, topic.topicId())) {
@@ -67,16 +67,13 @@ final class StartOffsets {
             consuming.parts().workers().execute(action);
         };
         LiveTerm.Key key = new LiveTerm.Key(group, topic.topicId());
-        consuming
-                .loop()
-                .execute(() ->
-                        consuming.term().whenLeading(() -> commit(key, starts, sink, committed), sink::notLeader));
+        consuming.onLeaderLoop(completion, () -> commit(key, starts, completion, committed));
     }
 
-    private void commit(LiveTerm.Key key, List<Long> starts, ResponseSink sink, Runnable committed) {
+    private void commit(LiveTerm.Key key, List<Long> starts, PendingRequest completion, Runnable committed) {
         ChangeProposer proposer = consuming.proposer();
         if (proposer.overloaded()) {
-            sink.reject(ChangeProposer.refusal());
+            completion.reject(ChangeProposer.refusal());
             return;
         }
         if (!consuming.parts().applied().hasBegun(key.group(), key.topicId()) && proposed.add(key)) {
@@ -87,7 +84,7 @@ final class StartOffsets {
             }
             proposer.answer(outcome -> proposed.remove(key));
         }
-        consuming.whenCommitted(sink, committed);
+        consuming.whenCommitted(completion, committed);
     }
 
     /**

@@ -1,10 +1,10 @@
 /**
- * What consumers call: receive, acknowledge, ask for more time, pull, offsets; and long polling. Acknowledgements and
- * changes of visibility are answered when committed, hand-outs replicate after the answer, and no answer with messages
- * leaves before a quorum round that began after the request.
+ * Implements the consuming half of the broker API: leases, reads by offset and committed offsets, with long polling.
+ * Acknowledgements and visibility changes complete when they are committed. A new lease is replicated after the response,
+ * unless the topic is ordered, but leased messages are returned only after a quorum round that began after the request.
  *
- * <p>Threads: calls arrive on any thread and go to the loop; messages are looked up, read and encoded on the workers.
- * Knows nothing of connections, forwarding and registration.
+ * <p>Requests arrive on any thread and are decided on the loop. Workers look up and read messages, and complete the
+ * requests that return them. This package knows no client protocol, connections or forwarding.
  */
 @NullMarked
 package io.argosy.broker.leader.consume;

@@ -351,12 +351,9 @@ public final class DeadLetters {
 
     private Release there(Dead dead, TopicView letters, EditableMessage letter) {
         // Its producer may call it otherwise.
-        String topic = leases.topics()
-                .topic(dead.queue.topicId())
-                .map(TopicView::name)
-                .orElseGet(letter::topic);
-        letter
-                .putProperty(REASON, dead.reason)
+        String topic =
+                leases.topics().topic(dead.queue.topicId()).map(TopicView::name).orElseGet(letter::topic);
+        letter.putProperty(REASON, dead.reason)
                 .putProperty(ATTEMPTS, Integer.toString(dead.lease.attempt()))
                 .putProperty(ORIGIN_TOPIC, topic)
                 .putProperty(ORIGIN_MESSAGE_ID, letter.id())

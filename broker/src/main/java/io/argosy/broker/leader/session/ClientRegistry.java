@@ -1,8 +1,8 @@
 package io.argosy.broker.leader.session;
 
+import io.argosy.broker.api.MessageSelector;
 import io.argosy.broker.leader.core.WorkingMemory;
 import io.argosy.broker.leader.session.SeenClient.SomeTopics;
-import io.argosy.broker.leader.session.TopicLists.Expression;
 import io.argosy.broker.leader.session.TopicLists.SharedFilter;
 import io.argosy.broker.leader.session.TopicLists.TopicList;
 import io.argosy.broker.state.filter.Filter;
@@ -303,8 +303,8 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     public void subscribed(String clientId, List<TopicSubscription> subscriptions) {
         Client client = clients.get(clientId);
         if (client != null) {
-            Map<String, Expression> wanted = new HashMap<>();
-            subscriptions.forEach(each -> wanted.put(each.topic(), new Expression(each.sql(), each.expression())));
+            Map<String, MessageSelector> wanted = new HashMap<>();
+            subscriptions.forEach(each -> wanted.put(each.topic(), new MessageSelector(each.sql(), each.expression())));
             uses(client, lists.keep(ClientKey.user(clientId), wanted), true);
         }
     }
@@ -342,8 +342,8 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     public void publishes(String clientId, List<String> topics) {
         Client client = clients.get(clientId);
         if (client != null) {
-            Map<String, Expression> written = new HashMap<>();
-            topics.forEach(topic -> written.put(topic, Expression.ALL));
+            Map<String, MessageSelector> written = new HashMap<>();
+            topics.forEach(topic -> written.put(topic, MessageSelector.ALL));
             uses(client, written.isEmpty() ? Optional.empty() : lists.keep(ClientKey.user(clientId), written), false);
         }
     }
@@ -604,7 +604,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     }
 
     private static RefusedFilter refused(String clientId, String topic, SharedFilter filter) {
-        Expression expression = filter.expression();
+        MessageSelector expression = filter.expression();
         return new RefusedFilter(
                 ClientKey.clientId(clientId), topic, expression.sql(), expression.text(), filter.problem());
     }
@@ -809,11 +809,10 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         if (!sighting.getSubscriptionsKnown()) {
             return Optional.empty();
         }
-        Map<String, Expression> wanted = new HashMap<>();
+        Map<String, MessageSelector> wanted = new HashMap<>();
         for (TopicFilter each : sighting.getSubscriptionsList()) {
-            wanted.put(each.getTopic(), new Expression(each.getSql(), each.getExpression()));
+            wanted.put(each.getTopic(), new MessageSelector(each.getSql(), each.getExpression()));
         }
         return lists.keep(user, wanted);
     }
-
 }

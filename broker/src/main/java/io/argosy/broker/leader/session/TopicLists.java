@@ -1,8 +1,9 @@
 package io.argosy.broker.leader.session;
 
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.MessageSelector;
 import io.argosy.broker.leader.core.WorkingMemory;
 import io.argosy.broker.state.filter.Filter;
-import io.argosy.broker.state.filter.IllegalFilterException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -23,21 +24,16 @@ final class TopicLists {
 
     private final WorkingMemory.Account memory;
     // Guarded by this.
-    private final Map<Expression, SharedFilter> filters = new HashMap<>();
+    private final Map<MessageSelector, SharedFilter> filters = new HashMap<>();
     private final Map<Map<String, SharedFilter>, TopicList> lists = new HashMap<>();
 
     TopicLists(WorkingMemory.Account memory) {
         this.memory = memory;
     }
 
-    /** As a client wrote it. */
-    record Expression(boolean sql, String text) {
-        static final Expression ALL = new Expression(false, "*");
-    }
-
     /** Equal to itself only: there is one for each expression. */
     static final class SharedFilter {
-        private final Expression expression;
+        private final MessageSelector expression;
         private final WorkingMemory.Account charged;
         // Guarded by the lists.
         private int uses;
@@ -48,12 +44,12 @@ final class TopicLists {
         private volatile String problem = "";
         private volatile boolean made;
 
-        private SharedFilter(Expression expression, WorkingMemory.Account charged) {
+        private SharedFilter(MessageSelector expression, WorkingMemory.Account charged) {
             this.charged = charged;
             this.expression = expression;
         }
 
-        Expression expression() {
+        MessageSelector expression() {
             return expression;
         }
 
@@ -73,10 +69,9 @@ final class TopicLists {
 
         private Optional<Filter> make() {
             try {
-                return Optional.of(
-                        expression.sql() ? Filter.ofSql(expression.text()) : Filter.ofTags(expression.text()));
-            } catch (IllegalFilterException illegal) {
-                problem = String.valueOf(illegal.getMessage());
+                return Optional.of(expression.compile());
+            } catch (BrokerError illegal) {
+                problem = illegal.text();
                 return Optional.empty();
             }
         }
@@ -116,10 +111,10 @@ final class TopicLists {
      * @param topics with what is wanted of each
      * @return empty if there is no room for it
      */
-    synchronized Optional<TopicList> keep(String user, Map<String, Expression> topics) {
+    synchronized Optional<TopicList> keep(String user, Map<String, MessageSelector> topics) {
         WorkingMemory.Account share = memory.of(user);
         Map<String, SharedFilter> shared = new HashMap<>();
-        for (Map.Entry<String, Expression> topic : topics.entrySet()) {
+        for (Map.Entry<String, MessageSelector> topic : topics.entrySet()) {
             SharedFilter filter = filters.get(topic.getValue());
             if (filter == null) {
                 filter = new SharedFilter(topic.getValue(), share);

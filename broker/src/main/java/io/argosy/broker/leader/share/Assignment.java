@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.share;
 
-import io.argosy.proto.v1.ShareStrategy;
+import io.argosy.broker.api.QueueAssignments.Strategy;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -21,14 +21,14 @@ final class Assignment {
      * @param held what each member reads now; no queue twice
      * @return a set for each member
      */
-    static Map<String, BitSet> of(ShareStrategy strategy, int queueCount, SortedMap<String, BitSet> held) {
+    static Map<String, BitSet> of(Strategy strategy, int queueCount, SortedMap<String, BitSet> held) {
         if (held.isEmpty()) {
             return Map.of();
         }
         return switch (strategy) {
-            case SHARE_EVEN -> inTurn(queueCount, List.copyOf(held.keySet()));
-            case SHARE_RANGE -> neighbours(queueCount, List.copyOf(held.keySet()));
-            case SHARE_STICKY, UNRECOGNIZED -> sticky(queueCount, held);
+            case EVEN -> inTurn(queueCount, List.copyOf(held.keySet()));
+            case RANGE -> neighbours(queueCount, List.copyOf(held.keySet()));
+            case STICKY -> sticky(queueCount, held);
         };
     }
 

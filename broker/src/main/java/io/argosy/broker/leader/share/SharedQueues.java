@@ -2,18 +2,16 @@ package io.argosy.broker.leader.share;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.PendingRequest;
+import io.argosy.broker.api.QueueAssignments;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.core.TopicUse.Use;
-import io.argosy.broker.protocol.rocketmq.LeaderCall;
-import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.broker.state.topic.Topics;
-import io.argosy.proto.v1.ShareQueuesRequest;
-import io.argosy.proto.v1.ShareQueuesResponse;
-import io.argosy.wire.protocol.Statuses;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -28,15 +26,15 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * ShareQueues at the leader. What it knows is in memory only and ends with its term: members tell the next leader what
- * they read. All but {@link #handle} runs on the thread of the timers.
+ * Assigns queues on the leader. What it knows is in memory only and ends with its term: members tell the next leader what
+ * they read. All but {@link #assign} runs on the thread of the timers.
  *
  * <p>A topic that is not there has no queues: its readers wait for it to appear.
  *
  * <p>A new leader waits for members of earlier ones, see {@link Sharing}. A topic or a consumer group that was not
  * there when its term began has none, because a group is in the log before it gets queues.
  */
-public final class SharedQueues implements LeaderCall.OfRequest<ShareQueuesRequest> {
+public final class SharedQueues implements QueueAssignments {
 
     /** Of one group in one topic; more would mostly have nothing to read. */
     static final int READERS_MAX = 1_000;
@@ -58,8 +56,8 @@ public final class SharedQueues implements LeaderCall.OfRequest<ShareQueuesReque
     /** Brings a consumer group into the log, unless it is there. */
     public interface Creation {
 
-        /** Runs the action then, on any thread; or tells the sink why not. */
-        void withGroup(String group, ResponseSink sink, Runnable action);
+        /** Runs the action then, on any thread; or tells the completion why not. */
+        void withGroup(String group, PendingRequest completion, Runnable action);
     }
 
     private record Key(String group, String topic) {}
@@ -107,58 +105,56 @@ public final class SharedQueues implements LeaderCall.OfRequest<ShareQueuesReque
     }
 
     @Override
-    public void handle(CallContext context, ShareQueuesRequest asked, ResponseSink sink) {
-        uses.group(context, asked.getGroup());
-        uses.find(context, Use.READ, asked.getTopic());
-        if (asked.getMember().isBlank() || asked.getMember().length() > MEMBER_CHARS_MAX) {
+    public void assign(CallContext context, AssignmentRequest asked, Completion<BitSet> completion) {
+        uses.group(context, asked.group());
+        uses.find(context, Use.READ, asked.topic());
+        if (asked.member().isBlank() || asked.member().length() > MEMBER_CHARS_MAX) {
             throw new BrokerError(
                     ErrorCode.BAD_REQUEST, "the member needs a name of 1 to " + MEMBER_CHARS_MAX + " characters");
         }
-        Runnable serve = () -> soon(() -> serve(context, asked, sink));
-        if (asked.getLeaving()) {
+        Runnable serve = () -> soon(() -> serve(context, asked, completion));
+        if (asked.leaving()) {
             serve.run();
         } else {
-            groups.creation.withGroup(asked.getGroup(), sink, serve);
+            groups.creation.withGroup(asked.group(), completion, serve);
         }
     }
 
-    private void serve(CallContext context, ShareQueuesRequest asked, ResponseSink sink) {
+    private void serve(CallContext context, AssignmentRequest asked, Completion<BitSet> completion) {
         followLeadership();
-        Key key = new Key(asked.getGroup(), asked.getTopic());
+        Key key = new Key(asked.group(), asked.topic());
         if (!leading) {
-            sink.notLeader();
-        } else if (asked.getLeaving()) {
+            completion.notLeader();
+        } else if (asked.leaving()) {
             Optional.ofNullable(sharings.get(key))
-                    .ifPresent(sharing -> sharing.leave(asked.getMember(), asked.getSequence()));
-            answer(sink, new BitSet());
+                    .ifPresent(sharing -> sharing.leave(asked.member(), asked.sequence()));
+            completion.complete(new BitSet());
         } else {
-            ask(context, key, asked, sink);
+            ask(context, key, asked, completion);
         }
     }
 
-    private void ask(CallContext context, Key key, ShareQueuesRequest asked, ResponseSink sink) {
+    private void ask(CallContext context, Key key, AssignmentRequest asked, Completion<BitSet> completion) {
         Optional<TopicView> topic = topics.topic(key.topic);
         Sharing known = sharings.get(key);
         String user = context.identity().user();
-        if (known == null || !known.has(asked.getMember())) {
+        if (known == null || !known.has(asked.member())) {
             Optional<String> full = full(key, user, known == null ? 0 : known.size());
             if (full.isPresent()) {
-                sink.reject(ErrorCode.TOO_MANY_REQUESTS, full.get());
+                completion.reject(ErrorCode.TOO_MANY_REQUESTS, full.get());
                 return;
             }
         }
         Sharing sharing = known == null ? begin(key, topic) : known;
         int queueCount = topic.map(TopicView::queueCount).orElse(0);
         BitSet held = new BitSet();
-        asked.getHeldList().stream()
-                .filter(queue -> queue >= 0 && queue < queueCount)
-                .forEach(held::set);
-        Answer answer = new Answer(sink);
+        asked.held().stream().filter(queue -> queue >= 0 && queue < queueCount).forEach(held::set);
+        Answer answer = new Answer(completion);
         sharing.ask(
                 new Sharing.Question(
-                        asked.getMember(), user, asked.getSequence(), asked.getStrategy(), held, wait(context, asked)),
+                        asked.member(), user, asked.sequence(), asked.strategy(), held, wait(context, asked)),
                 answer);
-        sink.onCancel(() -> soon(() -> sharing.forget(answer)));
+        completion.onCancel(() -> soon(() -> sharing.forget(answer)));
     }
 
     private Optional<String> full(Key key, String user, int readers) {
@@ -194,10 +190,9 @@ public final class SharedQueues implements LeaderCall.OfRequest<ShareQueuesReque
     }
 
     /** The answer must leave before the call's deadline. */
-    private Duration wait(CallContext context, ShareQueuesRequest asked) {
+    private Duration wait(CallContext context, AssignmentRequest asked) {
         long leftNanos = context.deadlineNanos() - timers.nanoTime() - ANSWER_MARGIN_NANOS;
-        long askedNanos =
-                Duration.ofMillis(Integer.toUnsignedLong(asked.getWaitMillis())).toNanos();
+        long askedNanos = asked.waitMax().toNanos();
         return Duration.ofNanos(Math.max(0, Math.min(leftNanos, Math.min(askedNanos, Sharing.WAIT_MAX.toNanos()))));
     }
 
@@ -236,23 +231,16 @@ public final class SharedQueues implements LeaderCall.OfRequest<ShareQueuesReque
         }
     }
 
-    private static void answer(ResponseSink sink, BitSet queues) {
-        ShareQueuesResponse.Builder response = ShareQueuesResponse.newBuilder().setStatus(Statuses.OK);
-        queues.stream().forEach(response::addQueues);
-        sink.next(response.build().toByteString());
-        sink.complete();
-    }
-
-    private record Answer(ResponseSink sink) implements Sharing.Answer {
+    private record Answer(Completion<BitSet> completion) implements Sharing.Answer {
 
         @Override
         public void read(BitSet queues) {
-            answer(sink, queues);
+            completion.complete(queues);
         }
 
         @Override
         public void notLeader() {
-            sink.notLeader();
+            completion.notLeader();
         }
     }
 }

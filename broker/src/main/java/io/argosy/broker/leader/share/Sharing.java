@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.share;
 
+import io.argosy.broker.api.QueueAssignments.Strategy;
 import io.argosy.broker.leader.core.Timers;
-import io.argosy.proto.v1.ShareStrategy;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;
@@ -42,13 +42,12 @@ final class Sharing {
      * @param sequence rises with each question of the member
      * @param held what it reads
      */
-    record Question(
-            String member, String user, long sequence, ShareStrategy strategy, BitSet held, Duration patience) {}
+    record Question(String member, String user, long sequence, Strategy strategy, BitSet held, Duration patience) {}
 
     private static final class Member {
         private String user = "";
         private long sequence;
-        private ShareStrategy strategy = ShareStrategy.SHARE_STICKY;
+        private Strategy strategy = Strategy.STICKY;
         /** What it said it reads. */
         private BitSet said = new BitSet();
         /** What it may be reading: also what it was given since, and what it has not put down yet. */
@@ -197,12 +196,12 @@ final class Sharing {
     }
 
     /** While members disagree, as they do when a setting is rolled out, the fewest queues move. */
-    private ShareStrategy strategy() {
-        List<ShareStrategy> wanted = members.values().stream()
+    private Strategy strategy() {
+        List<Strategy> wanted = members.values().stream()
                 .map(member -> member.strategy)
                 .distinct()
                 .toList();
-        return wanted.size() == 1 ? wanted.get(0) : ShareStrategy.SHARE_STICKY;
+        return wanted.size() == 1 ? wanted.get(0) : Strategy.STICKY;
     }
 
     private BitSet taken() {

@@ -58,8 +58,7 @@ record ClientCommands(ClientRegistry clients) {
         boolean whole = !client.group().isEmpty() || seesAll(operator);
         ClientInfo.Builder info = ClientInfo.newBuilder()
                 .setClientId(client.clientId())
-                .setClientType(
-                        client.type().number())
+                .setClientType(client.type().number())
                 .setGroup(client.group())
                 .addAllTopics(client.topics().names().stream()
                         .filter(topic -> whole || operator.seesTopic(topic))

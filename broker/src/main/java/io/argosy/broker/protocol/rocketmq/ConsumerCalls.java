@@ -2,9 +2,9 @@ package io.argosy.broker.protocol.rocketmq;
 
 import io.argosy.broker.leader.Leading;
 import io.argosy.broker.leader.consume.Consuming;
-import io.argosy.broker.leader.share.SharedQueues;
 import io.argosy.broker.protocol.rocketmq.ClientCall.Messages;
 import io.argosy.broker.protocol.rocketmq.ClientCall.WithoutLeader;
+import io.argosy.broker.state.message.DeliveryEncoder;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 
@@ -15,28 +15,23 @@ final class ConsumerCalls {
 
     static void register(ClientCalls calls, Leading leading) {
         Consuming consuming = leading.consuming();
-        calls.rowOfBytes(
+        DeliveryEncoder encoder = new DeliveryEncoder(leading.group());
+        LeaseHandlers leases = new LeaseHandlers(consuming.leases(), encoder, leading.clock());
+        calls.row(
                 MessagingServiceGrpc.getReceiveMessageMethod(),
-                consuming.receiveMessage(),
+                leases::receive,
                 Messages.OUT,
                 WithoutLeader.NO_MESSAGE);
-        calls.rowOfBytes(
-                MessagingServiceGrpc.getPullMessageMethod(),
-                consuming.pullMessage(),
-                Messages.OUT,
-                WithoutLeader.REPEAT);
-        calls.rowOfBytes(MessagingServiceGrpc.getAckMessageMethod(), consuming.ackMessage());
-        calls.rowOfBytes(CallsGrpc.getRenewLeasesMethod(), consuming.renewLeases());
-        calls.rowOfBytes(
-                MessagingServiceGrpc.getForwardMessageToDeadLetterQueueMethod(), consuming.forwardToDeadLetters());
-        calls.rowOfBytes(MessagingServiceGrpc.getChangeInvisibleDurationMethod(), consuming.changeInvisibleDuration());
-        calls.rowOfBytes(MessagingServiceGrpc.getUpdateOffsetMethod(), consuming.updateOffset());
-        calls.rowOfBytes(MessagingServiceGrpc.getGetOffsetMethod(), consuming.getOffset());
-        calls.rowOfBytes(MessagingServiceGrpc.getQueryOffsetMethod(), consuming.queryOffset());
-        SharedQueues sharedQueues = leading.sharedQueues();
-        calls.row(CallsGrpc.getShareQueuesMethod(), (context, request, sink) -> {
-            sharedQueues.handle(context, request, sink);
-            consuming.subscribed(request.getGroup(), request.getTopic());
-        });
+        calls.row(MessagingServiceGrpc.getAckMessageMethod(), leases::ack);
+        calls.row(CallsGrpc.getRenewLeasesMethod(), leases::renew);
+        calls.row(MessagingServiceGrpc.getChangeInvisibleDurationMethod(), leases::changeInvisibleDuration);
+        calls.row(MessagingServiceGrpc.getForwardMessageToDeadLetterQueueMethod(), leases::deadLetter);
+
+        PullHandlers pulls = new PullHandlers(consuming.reads(), consuming.offsets(), encoder);
+        calls.row(MessagingServiceGrpc.getPullMessageMethod(), pulls::pull, Messages.OUT, WithoutLeader.REPEAT);
+        calls.row(MessagingServiceGrpc.getUpdateOffsetMethod(), pulls::updateOffset);
+        calls.row(MessagingServiceGrpc.getGetOffsetMethod(), pulls::getOffset);
+        calls.row(MessagingServiceGrpc.getQueryOffsetMethod(), pulls::queryOffset);
+        calls.row(CallsGrpc.getShareQueuesMethod(), new AssignmentHandler(leading.assignments()));
     }
 }

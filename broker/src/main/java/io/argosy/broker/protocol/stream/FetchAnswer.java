@@ -1,6 +1,7 @@
 package io.argosy.broker.protocol.stream;
 
 import com.google.protobuf.CodedOutputStream;
+import io.argosy.broker.api.BatchReads.Bounds;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
@@ -51,19 +52,14 @@ final class FetchAnswer {
         return new FetchAnswer(bytes, List.of(), bytes.length);
     }
 
-    /** Of the queue when it was looked at. */
-    record Bounds(long minOffset, long maxOffset) {
-        static final Bounds NONE = new Bounds(0, 0);
-    }
-
     private static byte[] head(long correlation, Code code, String message, long nextOffset, Bounds bounds) {
         return FetchResponse.newBuilder()
                 .setCorrelation(correlation)
                 .setCode(code.getNumber())
                 .setMessage(message)
                 .setNextOffset(nextOffset)
-                .setMinOffset(bounds.minOffset)
-                .setMaxOffset(bounds.maxOffset)
+                .setMinOffset(bounds.minOffset())
+                .setMaxOffset(bounds.maxOffset())
                 .build()
                 .toByteArray();
     }

@@ -1,20 +1,20 @@
 package io.argosy.broker.protocol.stream;
 
+import io.argosy.broker.api.BatchReads;
+import io.argosy.broker.api.BatchReads.Bounds;
+import io.argosy.broker.api.BatchReads.Cursor;
+import io.argosy.broker.api.BatchReads.Lookup;
 import io.argosy.broker.api.BrokerError;
-import io.argosy.broker.leader.consume.ReadPositions;
+import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.core.Timers;
-import io.argosy.broker.leader.core.TopicUse.Use;
 import io.argosy.broker.leader.quota.Direction;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.leader.quota.UserQuota.UsedUp;
 import io.argosy.broker.leader.quota.UserQuotas;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
-import io.argosy.broker.protocol.stream.FetchAnswer.Bounds;
 import io.argosy.broker.state.queue.MessageRun;
-import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.store.StoreClosedException;
-import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.FetchRequest;
 import io.argosy.proto.v2.Code;
 import io.argosy.raft.Entry;
@@ -65,6 +65,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private final Fetching fetching;
     private final ServerCall<FetchRequest, FetchAnswer> call;
     private final StreamCaller caller;
+    private final BatchReads reads;
 
     // Guarded by this; gRPC's threads, the applier, timers and workers meet here, and never for longer than a look.
     private final Deque<Request> ready = new ArrayDeque<>();
@@ -120,6 +121,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         this.fetching = fetching;
         this.call = call;
         this.caller = caller;
+        this.reads = fetching.leading().batchReads();
         this.memory = new FetchMemory(caller.connection(), caller.identity().user());
     }
 
@@ -311,18 +313,9 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         readDisk = false;
         FetchRequest ask = request.ask;
         try {
-            TopicView topic = fetching.leading().uses().get(caller, Use.READ, caller.fullName(ask.getTopic()));
-            if (!topic.hasQueue(ask.getQueueId())) {
-                return refuse(
-                        request,
-                        Code.BAD_REQUEST,
-                        "topic " + ask.getTopic() + " has no queue " + Integer.toUnsignedString(ask.getQueueId())
-                                + ", it has " + topic.queueCount());
-            }
-            if (ask.getOffset() < 0) {
-                return refuse(request, Code.ILLEGAL_OFFSET, "offset " + ask.getOffset() + " is negative");
-            }
-            if (fetching.leading().consuming().isPaused(group(ask))) {
+            QueueName queue = new QueueName(caller.fullName(ask.getTopic()), ask.getQueueId());
+            Cursor cursor = reads.open(caller, queue, ask.getTopic(), ask.getOffset());
+            if (reads.isPaused(group(ask))) {
                 return paused(request);
             }
             request.quota = fetching.quotas().of(caller);
@@ -332,7 +325,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             if (usedUp.isPresent()) {
                 return slow(request, request.quota.get(), usedUp.get(), nowNanos);
             }
-            return serve(request, topic);
+            return serve(request, cursor);
         } catch (BrokerError refusal) {
             return refuse(request, ErrorStatuses.code(refusal.code()), refusal.text());
         } catch (StoreClosedException e) {
@@ -374,9 +367,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
      */
     private String group(FetchRequest ask) {
         if (ask.getGroup().isEmpty()) {
-            return fetching.leading()
-                    .clients()
-                    .groupOf(caller.client())
+            return reads.groupOf(caller)
                     .filter(group -> !ResourceNames.isToolGroup(group))
                     .orElse("");
         }
@@ -418,84 +409,42 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         return true;
     }
 
-    private boolean serve(Request request, TopicView topic) {
+    private boolean serve(Request request, Cursor cursor) {
         FetchRequest ask = request.ask;
-        int topicId = topic.topicId();
-        Bounds bounds = bounds(topicId, ask.getQueueId());
-        ReadPositions.Reader position =
-                fetching.leading().consuming().positions().reader(caller, topic, ask.getQueueId());
-        if (ask.getOffset() > bounds.minOffset() && position.isOfDeletedTopic(ask.getOffset())) {
-            return send(
-                    request,
-                    FetchAnswer.empty(
-                            ask.getCorrelation(),
-                            Code.PRECONDITION_FAILED,
-                            ReadPositions.recreated(ask.getTopic(), ask.getOffset(), bounds.minOffset()),
-                            bounds.minOffset(),
-                            bounds),
-                    0);
+        int bytesMax =
+                Math.min(ask.getBytesMax() <= 0 ? Integer.MAX_VALUE : ask.getBytesMax(), fetching.answerBytesMax());
+        Lookup lookup = cursor.locate(Math.max(RUNS_MIN, Math.min(RUNS_MAX, bytesMax / runBytes + RUNS_MIN)));
+        if (lookup.error().isPresent()) {
+            return refuse(request, lookup);
         }
-        position.read(ask.getOffset(), ask.getOffset());
-        boolean leading = fetching.leading().leadership().view().self();
-        if (ask.getOffset() < bounds.minOffset() || (leading && ask.getOffset() > bounds.maxOffset())) {
-            return outside(request, bounds);
-        }
-        if (ask.getOffset() >= bounds.maxOffset()) {
-            return park(request, topicId, bounds);
+        if (lookup.runs().isEmpty()) {
+            return park(request, cursor, lookup.bounds());
         }
         try {
-            return read(request, topicId, bounds, position);
+            return read(request, cursor, lookup, bytesMax);
         } catch (TrimmedException | DamagedEntryException | NotCommittedException e) {
-            // The last one while a snapshot is taken over: the state is in front of what may be read.
-            Bounds now = bounds(topicId, ask.getQueueId());
-            return ask.getOffset() < now.minOffset()
-                    ? outside(request, now)
-                    : send(
-                            request,
-                            FetchAnswer.empty(
-                                    ask.getCorrelation(),
-                                    Code.HA_NOT_AVAILABLE,
-                                    "this replica does not have the message, another may",
-                                    ask.getOffset(),
-                                    now),
-                            0);
+            // While a snapshot is installed, the state is ahead of the entries that can be read.
+            return refuse(request, cursor.unreadable());
         }
-    }
-
-    private Bounds bounds(int topicId, int queueId) {
-        QueueIndex queues = fetching.leading().state().queues();
-        return new Bounds(queues.minOffset(topicId, queueId), queues.maxOffset(topicId, queueId));
     }
 
     private boolean refuse(Request request, Code code, String text) {
         return send(request, FetchAnswer.empty(request.ask.getCorrelation(), code, text, 0, Bounds.NONE), 0);
     }
 
-    private boolean outside(Request request, Bounds bounds) {
-        long offset = request.ask.getOffset();
+    private boolean refuse(Request request, Lookup lookup) {
+        BrokerError error = lookup.error().orElseThrow();
+        Code code = ErrorStatuses.code(error.code());
         return send(
                 request,
                 FetchAnswer.empty(
-                        request.ask.getCorrelation(),
-                        Code.OFFSET_NOT_FOUND,
-                        "offset " + offset + " is outside of [" + bounds.minOffset() + ", " + bounds.maxOffset() + "]",
-                        Math.max(bounds.minOffset(), Math.min(offset, bounds.maxOffset())),
-                        bounds),
+                        request.ask.getCorrelation(), code, error.text(), lookup.nextOffset(), lookup.bounds()),
                 0);
     }
 
-    private boolean read(Request request, int topicId, Bounds bounds, ReadPositions.Reader position) {
+    private boolean read(Request request, Cursor cursor, Lookup lookup, int bytesMax) {
         FetchRequest ask = request.ask;
-        int bytesMax =
-                Math.min(ask.getBytesMax() <= 0 ? Integer.MAX_VALUE : ask.getBytesMax(), fetching.answerBytesMax());
-        int runsMax = Math.max(RUNS_MIN, Math.min(RUNS_MAX, bytesMax / runBytes + RUNS_MIN));
-        List<MessageRun> runs = fetching.leading()
-                .state()
-                .queues()
-                .locate(topicId, ask.getQueueId(), ask.getOffset(), Integer.MAX_VALUE, runsMax);
-        if (runs.isEmpty() || runs.get(0).baseOffset() > ask.getOffset()) {
-            return outside(request, bounds(topicId, ask.getQueueId())); // trimmed meanwhile
-        }
+        List<MessageRun> runs = lookup.runs();
         MessageLog reader = fetching.leading().log();
         FetchAnswer.Builder answer = new FetchAnswer.Builder(caller.fullName(ask.getTopic()), group(ask));
         DiskEntries disk = new DiskEntries(
@@ -526,11 +475,12 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
                 answer.nextOffset() - ask.getOffset(),
                 answer.payloadBytes(),
                 fetching.leading().timers().nanoTime()));
-        position.read(ask.getOffset(), answer.nextOffset());
-        return send(request, answer.build(ask.getCorrelation(), bounds), answer.payloadBytes());
+        cursor.sent(answer.nextOffset());
+        return send(request, answer.build(ask.getCorrelation(), lookup.bounds()), answer.payloadBytes());
     }
 
-    private boolean park(Request request, int topicId, Bounds bounds) {
+    private boolean park(Request request, Cursor cursor, Bounds bounds) {
+        int topicId = cursor.topicId();
         FetchRequest ask = request.ask;
         long leftNanos = request.waitUntilNanos - fetching.leading().timers().nanoTime();
         if (leftNanos <= 0) {
@@ -554,8 +504,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             armTimer(request.waitUntilNanos, leftNanos);
         }
         fetching.waiting().add(topicId, ask.getQueueId(), request);
-        boolean came = fetching.leading().state().queues().maxOffset(topicId, ask.getQueueId()) > ask.getOffset()
-                || fetching.leading().state().topics().topic(topicId).isEmpty();
+        boolean came = cursor.isReady();
         synchronized (this) {
             // Its time may have come before it could be found.
             if (!came && parked.contains(request)) {

@@ -59,11 +59,6 @@ public final class DeliveryEncoder {
         this.storeHost = storeHost;
     }
 
-    /** Returns the store host reported to consumers, which is the name of the broker group. */
-    public String storeHost() {
-        return storeHost;
-    }
-
     /**
      * Encodes a stored message for delivery, as a serialized apache.rocketmq.v2.Message.
      *

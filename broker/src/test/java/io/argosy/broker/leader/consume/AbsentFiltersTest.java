@@ -63,8 +63,7 @@ class AbsentFiltersTest extends ConsumersOfAGroup {
         var request = ConsumingFixture.receive("g")
                 .setFilterExpression(FilterExpression.newBuilder().setExpression(tags));
         request.getMessageQueueBuilder().getTopicBuilder().setName("orders");
-        consuming
-                .receiveMessage()
+        GrpcCalls.receiveMessage(consuming)
                 .handle(client(client, "grpc-java"), request.build().toByteString(), sink);
         loop.settle();
         return sink;

@@ -20,7 +20,6 @@ import io.argosy.broker.state.command.GroupSettings;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.filter.Filter;
-import io.argosy.broker.state.message.DeliveryEncoder;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.InMemoryStateStore;
@@ -84,7 +83,7 @@ abstract class ConsumersOfAGroup implements Leadership, ClientLiveness {
                         new TopicUse(leader.topics, Access.OPEN),
                         leader.progress,
                         this,
-                        new DeliveryEncoder("127.0.0.1"),
+                        "127.0.0.1",
                         loop,
                         new ByteBudget(64 << 20, Integer.MAX_VALUE),
                         memory,
@@ -173,7 +172,8 @@ abstract class ConsumersOfAGroup implements Leadership, ClientLiveness {
         Sink sink = new Sink();
         var request = (push ? ConsumingFixture.push("g") : ConsumingFixture.receive("g"));
         request.getMessageQueueBuilder().getTopicBuilder().setName("orders");
-        consuming.receiveMessage().handle(client("grpc-java"), request.build().toByteString(), sink);
+        GrpcCalls.receiveMessage(consuming)
+                .handle(client("grpc-java"), request.build().toByteString(), sink);
         loop.settle();
         return sink;
     }
@@ -194,8 +194,7 @@ abstract class ConsumersOfAGroup implements Leadership, ClientLiveness {
                 .setReceiptHandle(message.getSystemProperties().getReceiptHandle())
                 .setInvisibleDuration(Duration.newBuilder().setSeconds(seconds));
         FailureText.into(request, failure);
-        consuming
-                .changeInvisibleDuration()
+        GrpcCalls.changeInvisibleDuration(consuming)
                 .handle(client(agent), request.build().toByteString(), sink);
         loop.settle();
         return sink;
@@ -210,7 +209,7 @@ abstract class ConsumersOfAGroup implements Leadership, ClientLiveness {
                         .setMessageId(message.getSystemProperties().getMessageId())
                         .setReceiptHandle(message.getSystemProperties().getReceiptHandle()))
                 .build();
-        consuming.ackMessage().handle(client("grpc-java"), request.toByteString(), sink);
+        GrpcCalls.ackMessage(consuming).handle(client("grpc-java"), request.toByteString(), sink);
         loop.settle();
         return sink.ackResponse().getStatus().getCode();
     }

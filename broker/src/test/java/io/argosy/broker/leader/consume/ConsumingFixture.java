@@ -22,7 +22,6 @@ import io.argosy.broker.state.group.AppliedProgress;
 import io.argosy.broker.state.group.MapStore;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.group.QueueRef;
-import io.argosy.broker.state.message.DeliveryEncoder;
 import io.argosy.broker.state.message.MessageScan;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.CommandApplier;
@@ -138,7 +137,7 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
                         new TopicUse(this, access),
                         applied,
                         this,
-                        new DeliveryEncoder("127.0.0.1"),
+                        "127.0.0.1",
                         loop,
                         answerBytes,
                         memory,
@@ -304,7 +303,7 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
 
     Sink call(CallContext context, ReceiveMessageRequest.Builder request) {
         Sink sink = new Sink();
-        consuming.receiveMessage().handle(context, request.build().toByteString(), sink);
+        GrpcCalls.receiveMessage(consuming).handle(context, request.build().toByteString(), sink);
         loop.settle();
         return sink;
     }
@@ -317,7 +316,7 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
         Arrays.stream(handles)
                 .forEach(handle -> request.addEntries(
                         AckMessageEntry.newBuilder().setMessageId("m").setReceiptHandle(handle)));
-        consuming.ackMessage().handle(client("c"), request.build().toByteString(), sink);
+        GrpcCalls.ackMessage(consuming).handle(client("c"), request.build().toByteString(), sink);
         return sink;
     }
 
@@ -335,7 +334,7 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
                 .setTopic(Resource.newBuilder().setName("topic"))
                 .addAllReceiptHandles(List.of(handles))
                 .build();
-        consuming.renewLeases().handle(client(client), request.toByteString(), sink);
+        GrpcCalls.renewLeases(consuming).handle(client(client), request.toByteString(), sink);
         loop.settle();
         return Sink.parse(RenewLeasesResponse.parser(), sink.responses.get(0));
     }
@@ -348,7 +347,7 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
                 .setInvisibleDuration(Duration.newBuilder().setSeconds(seconds))
                 .build();
         Sink sink = new Sink(ClientMethod.CHANGE_INVISIBLE_DURATION, request.toByteString());
-        consuming.changeInvisibleDuration().handle(client("c"), request.toByteString(), sink);
+        GrpcCalls.changeInvisibleDuration(consuming).handle(client("c"), request.toByteString(), sink);
         loop.settle();
         return sink;
     }
@@ -367,7 +366,7 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
                 .setBatchSize(10)
                 .setLongPollingTimeout(Duration.newBuilder().setSeconds(5))
                 .build();
-        consuming.pullMessage().handle(client("c"), request.toByteString(), sink);
+        GrpcCalls.pullMessage(consuming).handle(client("c"), request.toByteString(), sink);
         loop.settle();
         return sink;
     }

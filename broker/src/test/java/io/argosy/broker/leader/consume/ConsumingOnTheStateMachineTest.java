@@ -28,7 +28,6 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.Filter;
 import io.argosy.broker.state.group.AppliedProgress;
 import io.argosy.broker.state.group.GroupViews;
-import io.argosy.broker.state.message.DeliveryEncoder;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.topic.TopicView;
@@ -187,7 +186,7 @@ class ConsumingOnTheStateMachineTest {
                             new TopicUse(state.topics(), Access.OPEN),
                             applied,
                             this,
-                            new DeliveryEncoder("127.0.0.1"),
+                            "127.0.0.1",
                             workers,
                             new ByteBudget(64 << 20, Integer.MAX_VALUE),
                             new WorkingMemory(64 << 20),
@@ -230,8 +229,7 @@ class ConsumingOnTheStateMachineTest {
 
         Sink receive() {
             Sink sink = new Sink();
-            consuming
-                    .receiveMessage()
+            GrpcCalls.receiveMessage(consuming)
                     .handle(context(), ConsumingFixture.push("g").build().toByteString(), sink);
             return sink;
         }
@@ -243,7 +241,7 @@ class ConsumingOnTheStateMachineTest {
                     .setTopic(Resource.newBuilder().setName("topic"))
                     .addEntries(AckMessageEntry.newBuilder().setReceiptHandle(handle))
                     .build();
-            consuming.ackMessage().handle(context(), request.toByteString(), sink);
+            GrpcCalls.ackMessage(consuming).handle(context(), request.toByteString(), sink);
             return answered(sink).ackResponse().getStatus().getCode();
         }
 

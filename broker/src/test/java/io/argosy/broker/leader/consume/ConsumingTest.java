@@ -356,8 +356,7 @@ class ConsumingTest {
     void anEmptyAnswerLeavesBeforeTheDeadline() {
         Sink sink = new Sink();
         CallContext context = new CallContext("c1", "GO", "5.1", "", "grpc-go", f.loop.nanoTime() + 3_000_000_000L);
-        f.consuming
-                .receiveMessage()
+        GrpcCalls.receiveMessage(f.consuming)
                 .handle(context, receive("g").clearLongPollingTimeout().build().toByteString(), sink);
         f.pass(2_499);
         assertThat(sink.answered()).isFalse();
@@ -471,8 +470,7 @@ class ConsumingTest {
         int before = f.raft.reads();
 
         for (int i = 0; i < 10; i++) {
-            f.consuming
-                    .receiveMessage()
+            GrpcCalls.receiveMessage(f.consuming)
                     .handle(
                             f.client("c" + i),
                             receive("g").setBatchSize(1).build().toByteString(),
@@ -962,7 +960,7 @@ class ConsumingTest {
     void bytesThatAreNoRequestAreABadRequest() {
         Sink sink = new Sink();
 
-        f.consuming.receiveMessage().handle(f.client("c"), ByteString.copyFromUtf8("\u0007garbage"), sink);
+        GrpcCalls.receiveMessage(f.consuming).handle(f.client("c"), ByteString.copyFromUtf8("\u0007garbage"), sink);
 
         assertThat(sink.receiveCode()).isEqualTo(Code.BAD_REQUEST);
     }
@@ -1032,10 +1030,9 @@ class ConsumingTest {
                 .setMessageQueue(ConsumingFixture.queue(1))
                 .build();
         Sink before = new Sink();
-        f.consuming.getOffset().handle(f.client("c"), get.toByteString(), before);
+        GrpcCalls.getOffset(f.consuming).handle(f.client("c"), get.toByteString(), before);
         Sink update = new Sink();
-        f.consuming
-                .updateOffset()
+        GrpcCalls.updateOffset(f.consuming)
                 .handle(
                         f.client("c"),
                         UpdateOffsetRequest.newBuilder()
@@ -1047,7 +1044,7 @@ class ConsumingTest {
                         update);
         f.loop.settle();
         Sink after = new Sink();
-        f.consuming.getOffset().handle(f.client("c"), get.toByteString(), after);
+        GrpcCalls.getOffset(f.consuming).handle(f.client("c"), get.toByteString(), after);
         f.loop.settle();
 
         assertThat(Sink.parse(UpdateOffsetResponse.parser(), update.responses.get(0))
@@ -1079,7 +1076,7 @@ class ConsumingTest {
                 .setQueryOffsetPolicy(QueryOffsetPolicy.END)
                 .build();
         Sink sink = new Sink();
-        f.consuming.queryOffset().handle(f.client("c1"), request.toByteString(), sink);
+        GrpcCalls.queryOffset(f.consuming).handle(f.client("c1"), request.toByteString(), sink);
         f.loop.settle();
 
         QueryOffsetResponse response = Sink.parse(QueryOffsetResponse.parser(), sink.responses.get(0));
@@ -1095,7 +1092,7 @@ class ConsumingTest {
                 .setTimestamp(
                         com.google.protobuf.Timestamp.newBuilder().setSeconds(1).setNanos(4_000_000))
                 .build();
-        f.consuming.queryOffset().handle(f.client("c"), request.toByteString(), sink);
+        GrpcCalls.queryOffset(f.consuming).handle(f.client("c"), request.toByteString(), sink);
         f.loop.settle();
         return Sink.parse(QueryOffsetResponse.parser(), sink.responses.get(0)).getOffset();
     }

@@ -245,8 +245,7 @@ class DeadLettersTest extends ConsumersOfAGroup {
             Sink sink = new Sink();
             var request = ConsumingFixture.receive("readers");
             request.getMessageQueueBuilder().getTopicBuilder().setName(LETTERS);
-            consuming
-                    .receiveMessage()
+            GrpcCalls.receiveMessage(consuming)
                     .handle(client("grpc-java"), request.build().toByteString(), sink);
             loop.settle();
             assertThat(sink.messages()).hasSize(1);
@@ -347,7 +346,7 @@ class DeadLettersTest extends ConsumersOfAGroup {
                 .setTopic(Resource.newBuilder().setName("orders"))
                 .setReceiptHandle(message.getSystemProperties().getReceiptHandle())
                 .build();
-        consuming.forwardToDeadLetters().handle(client("grpc-java"), request.toByteString(), sink);
+        GrpcCalls.forwardToDeadLetters(consuming).handle(client("grpc-java"), request.toByteString(), sink);
         loop.settle();
         return sink;
     }
@@ -430,7 +429,8 @@ class DeadLettersTest extends ConsumersOfAGroup {
         Sink sink = new Sink();
         var request = ConsumingFixture.receive("g").setBatchSize(1);
         request.getMessageQueueBuilder().getTopicBuilder().setName("orders");
-        consuming.receiveMessage().handle(client("grpc-java"), request.build().toByteString(), sink);
+        GrpcCalls.receiveMessage(consuming)
+                .handle(client("grpc-java"), request.build().toByteString(), sink);
         loop.settle();
         return sink;
     }

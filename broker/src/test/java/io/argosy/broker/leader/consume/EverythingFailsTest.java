@@ -68,8 +68,7 @@ class EverythingFailsTest extends ConsumersOfAGroup {
             request.getMessageQueueBuilder().getTopicBuilder().setName("orders");
             request.getFilterExpressionBuilder().setExpression(tags);
             Sink sink = new Sink();
-            consuming
-                    .receiveMessage()
+            GrpcCalls.receiveMessage(consuming)
                     .handle(client(id, "grpc-java"), request.build().toByteString(), sink);
             loop.settle();
             return sink;

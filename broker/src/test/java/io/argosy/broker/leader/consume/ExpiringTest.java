@@ -212,7 +212,8 @@ class ExpiringTest extends ConsumersOfAGroup {
         Sink sink = new Sink();
         var request = ConsumingFixture.receive("readers");
         request.getMessageQueueBuilder().getTopicBuilder().setName(LETTERS);
-        consuming.receiveMessage().handle(client("grpc-java"), request.build().toByteString(), sink);
+        GrpcCalls.receiveMessage(consuming)
+                .handle(client("grpc-java"), request.build().toByteString(), sink);
         loop.settle();
         assertThat(sink.messages()).hasSize(1);
         pass(1);

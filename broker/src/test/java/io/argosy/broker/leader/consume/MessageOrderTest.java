@@ -136,8 +136,7 @@ class MessageOrderTest extends ConsumersOfAGroup {
 
     private Code ack(Message message) {
         Sink sink = new Sink();
-        consuming
-                .ackMessage()
+        GrpcCalls.ackMessage(consuming)
                 .handle(
                         client("grpc-java"),
                         AckMessageRequest.newBuilder()

@@ -61,7 +61,7 @@ class OffsetConsumingTest {
     private Sink pull(Protocol protocol, long offset) {
         return call(
                 protocol,
-                leader.consuming.pullMessage(),
+                GrpcCalls.pullMessage(leader.consuming),
                 ClientMethod.PULL_MESSAGE,
                 PullMessageRequest.newBuilder()
                         .setGroup(GROUP)
@@ -83,7 +83,7 @@ class OffsetConsumingTest {
     private void commit(Protocol protocol, int queueId, long offset) {
         Sink sink = call(
                 protocol,
-                leader.consuming.updateOffset(),
+                GrpcCalls.updateOffset(leader.consuming),
                 ClientMethod.UPDATE_OFFSET,
                 UpdateOffsetRequest.newBuilder()
                         .setGroup(GROUP)
@@ -99,7 +99,7 @@ class OffsetConsumingTest {
     private OptionalLong committed(Protocol protocol, int queueId) {
         Sink sink = call(
                 protocol,
-                leader.consuming.getOffset(),
+                GrpcCalls.getOffset(leader.consuming),
                 ClientMethod.GET_OFFSET,
                 GetOffsetRequest.newBuilder()
                         .setGroup(GROUP)

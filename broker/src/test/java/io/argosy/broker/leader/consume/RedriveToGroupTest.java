@@ -88,7 +88,8 @@ final class RedriveToGroupTest extends ConsumersOfAGroup {
         var request = push ? ConsumingFixture.push(group) : ConsumingFixture.receive(group);
         request.getMessageQueueBuilder().setTopic(named("orders"));
         request.setFilterExpression(FilterExpression.newBuilder().setExpression(tags));
-        consuming.receiveMessage().handle(client("grpc-java"), request.build().toByteString(), sink);
+        GrpcCalls.receiveMessage(consuming)
+                .handle(client("grpc-java"), request.build().toByteString(), sink);
         pass(6);
         return sink;
     }
@@ -107,7 +108,8 @@ final class RedriveToGroupTest extends ConsumersOfAGroup {
                         .setMessageId(properties.getMessageId())
                         .setReceiptHandle(properties.getReceiptHandle()));
             }
-            consuming.ackMessage().handle(client("grpc-java"), ack.build().toByteString(), new Sink());
+            GrpcCalls.ackMessage(consuming)
+                    .handle(client("grpc-java"), ack.build().toByteString(), new Sink());
             loop.settle();
         }
         return ids;
@@ -129,7 +131,7 @@ final class RedriveToGroupTest extends ConsumersOfAGroup {
                 .setBatchSize(2)
                 .setLongPollingTimeout(com.google.protobuf.Duration.newBuilder().setSeconds(5))
                 .build();
-        consuming.pullMessage().handle(client("grpc-java"), request.toByteString(), sink);
+        GrpcCalls.pullMessage(consuming).handle(client("grpc-java"), request.toByteString(), sink);
         pass(6);
         return sink.responses.stream()
                 .map(bytes -> Sink.parse(PullMessageResponse.parser(), bytes))

@@ -62,8 +62,7 @@ class SeekInOrderTest extends ConsumersOfAGroup {
         Sink sink = new Sink();
         var request = (push ? ConsumingFixture.push("g") : ConsumingFixture.receive("g")).setAttemptId(attemptId);
         request.getMessageQueueBuilder().getTopicBuilder().setName("orders");
-        consuming
-                .receiveMessage()
+        GrpcCalls.receiveMessage(consuming)
                 .handle(client(client, "grpc-java"), request.build().toByteString(), sink);
         loop.settle();
         return sink;

@@ -401,7 +401,8 @@ class ClientRegistryTest {
             many.subscribed(
                     clientId,
                     IntStream.range(0, 1_000)
-                            .mapToObj(topic -> new TopicSubscription("topic-" + topic, false, clientId)).toList());
+                            .mapToObj(topic -> new TopicSubscription("topic-" + topic, false, clientId))
+                            .toList());
         }
         Set<String> told = new HashSet<>();
         int reports = 0;

@@ -2,7 +2,7 @@ package io.argosy.broker.leader.share;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.proto.v1.ShareStrategy;
+import io.argosy.broker.api.QueueAssignments.Strategy;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
@@ -15,8 +15,7 @@ import org.junit.jupiter.api.Test;
 
 final class AssignmentTest {
 
-    private static final List<ShareStrategy> STRATEGIES =
-            List.of(ShareStrategy.SHARE_STICKY, ShareStrategy.SHARE_EVEN, ShareStrategy.SHARE_RANGE);
+    private static final List<Strategy> STRATEGIES = List.of(Strategy.STICKY, Strategy.EVEN, Strategy.RANGE);
 
     @Test
     void everyQueueHasOneReaderAndNoMemberHasTwoMoreThanAnother() {
@@ -24,7 +23,7 @@ final class AssignmentTest {
             Random random = new Random(seed);
             int queues = random.nextInt(40);
             SortedMap<String, BitSet> held = held(random, queues);
-            for (ShareStrategy strategy : STRATEGIES) {
+            for (Strategy strategy : STRATEGIES) {
                 Map<String, BitSet> result = Assignment.of(strategy, queues, held);
 
                 assertThat(result.keySet()).as("seed %d", seed).isEqualTo(held.keySet());
@@ -55,7 +54,7 @@ final class AssignmentTest {
             int queues = random.nextInt(30);
             SortedMap<String, BitSet> held = held(random, queues);
 
-            Map<String, BitSet> result = Assignment.of(ShareStrategy.SHARE_STICKY, queues, held);
+            Map<String, BitSet> result = Assignment.of(Strategy.STICKY, queues, held);
 
             int kept = held.entrySet().stream()
                     .mapToInt(entry -> {
@@ -72,10 +71,9 @@ final class AssignmentTest {
     void rangeGivesNeighboursAndEvenTakesTurns() {
         SortedMap<String, BitSet> members = new TreeMap<>(Map.of("a", new BitSet(), "b", new BitSet()));
 
-        assertThat(Assignment.of(ShareStrategy.SHARE_RANGE, 5, members))
+        assertThat(Assignment.of(Strategy.RANGE, 5, members))
                 .isEqualTo(Map.of("a", queues(0, 1, 2), "b", queues(3, 4)));
-        assertThat(Assignment.of(ShareStrategy.SHARE_EVEN, 5, members))
-                .isEqualTo(Map.of("a", queues(0, 2, 4), "b", queues(1, 3)));
+        assertThat(Assignment.of(Strategy.EVEN, 5, members)).isEqualTo(Map.of("a", queues(0, 2, 4), "b", queues(1, 3)));
     }
 
     private static int mostKept(int queues, List<BitSet> held) {

@@ -10,6 +10,7 @@ import io.argosy.broker.leader.core.Access;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.leader.core.TopicUse;
+import io.argosy.broker.protocol.rocketmq.AssignmentHandler;
 import io.argosy.broker.protocol.rocketmq.LeaderCall;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
@@ -97,7 +98,7 @@ final class SharedQueuesTest {
     private LeaderUnderTest.Answer send(ByteString request) {
         LeaderUnderTest.Answer answer = new LeaderUnderTest.Answer();
         long deadlineNanos = timers.nanoTime() + Duration.ofSeconds(3).toNanos();
-        LeaderCall.reading(ShareQueuesRequest.parser(), shared)
+        LeaderCall.reading(ShareQueuesRequest.parser(), new AssignmentHandler(shared))
                 .handle(new CallContext("client", caller, "", "JAVA", "", "", "", deadlineNanos, 0), request, answer);
         timers.advance(MOMENT);
         return answer;

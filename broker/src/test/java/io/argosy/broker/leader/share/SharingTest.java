@@ -2,8 +2,8 @@ package io.argosy.broker.leader.share;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.api.QueueAssignments.Strategy;
 import io.argosy.broker.leader.core.ManualTimers;
-import io.argosy.proto.v1.ShareStrategy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -62,8 +62,7 @@ final class SharingTest {
             later(
                     20,
                     () -> leader.ask(
-                            new Sharing.Question(
-                                    name, "", asked, ShareStrategy.SHARE_STICKY, held, Duration.ofSeconds(2)),
+                            new Sharing.Question(name, "", asked, Strategy.STICKY, held, Duration.ofSeconds(2)),
                             answer));
             timers.schedule(Duration.ofSeconds(3).toNanos(), () -> again(asked));
         }
@@ -236,7 +235,7 @@ final class SharingTest {
 
     private void ask(String member, long sequence, BitSet held, Consumer<BitSet> answers) {
         leader.ask(
-                new Sharing.Question(member, "", sequence, ShareStrategy.SHARE_STICKY, held, Duration.ofSeconds(2)),
+                new Sharing.Question(member, "", sequence, Strategy.STICKY, held, Duration.ofSeconds(2)),
                 new Sharing.Answer() {
                     @Override
                     public void read(BitSet queues) {

@@ -95,7 +95,8 @@ abstract class ReadingClient extends ClientProcess {
                 .subscribed(
                         name,
                         expressions.entrySet().stream()
-                                .map(entry -> new TopicSubscription(entry.getKey(), false, entry.getValue())).toList());
+                                .map(entry -> new TopicSubscription(entry.getKey(), false, entry.getValue()))
+                                .toList());
     }
 
     @Override

@@ -1,0 +1,60 @@
+package io.argosy.broker.api;
+
+import io.argosy.broker.state.queue.MessageRun;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Locates the stored batches of a queue, for protocols that send whole batches. The handler reads the entries from the
+ * message log on its own threads. Unlike the other interfaces, this one works on every replica and returns its results
+ * directly. It may read the state store, so it must not be called on a network thread.
+ */
+public interface BatchReads {
+
+    /**
+     * Validates one read request.
+     *
+     * @param clientTopic the topic as the client named it, for error texts
+     * @throws BrokerError if the queue does not exist, the caller may not read it, or the offset is negative
+     */
+    Cursor open(Caller caller, QueueName queue, String clientTopic, long offset);
+
+    /** Returns the consumer group that the caller named in its session; empty if this replica does not know it. */
+    Optional<String> groupOf(Caller caller);
+
+    /** Returns whether an operator has paused the consumer group. */
+    boolean isPaused(String group);
+
+    /** One request's offset in a queue. */
+    interface Cursor {
+
+        int topicId();
+
+        /** Looks up at most this many runs, from the offset on. */
+        Lookup locate(int runsMax);
+
+        /** Returns the error for a located entry that could not be read from this replica's log. */
+        Lookup unreadable();
+
+        /** Records the offset at which the response tells the client to continue. */
+        void sent(long nextOffset);
+
+        /** Returns whether a request that found the end of the queue should look again instead of waiting. */
+        boolean isReady();
+    }
+
+    /**
+     * The runs at an offset. If there are neither runs nor an error, the offset is at the end of the queue.
+     *
+     * @param error {@code OFFSET_NOT_FOUND} if the offset is out of range, {@code PRECONDITION_FAILED} if it belongs to a
+     *     deleted topic of the same name, {@code HA_NOT_AVAILABLE} if only another replica may have the entry
+     * @param nextOffset where the client continues if there are no runs
+     */
+    record Lookup(List<MessageRun> runs, Optional<BrokerError> error, long nextOffset, Bounds bounds) {}
+
+    /** The oldest retained offset of a queue, and the offset that its next message will get. */
+    record Bounds(long minOffset, long maxOffset) {
+        /** For a response that says nothing about the queue. */
+        public static final Bounds NONE = new Bounds(0, 0);
+    }
+}

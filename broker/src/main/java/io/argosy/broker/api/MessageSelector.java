@@ -1,0 +1,24 @@
+package io.argosy.broker.api;
+
+import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.filter.IllegalFilterException;
+
+/**
+ * A consumer's filter expression, as the client wrote it.
+ *
+ * @param sql whether the text is an SQL92 condition; otherwise it is a tag expression
+ */
+public record MessageSelector(boolean sql, String text) {
+
+    /** Selects every message. */
+    public static final MessageSelector ALL = new MessageSelector(false, "*");
+
+    /** @throws BrokerError if the text is not a valid expression */
+    public Filter compile() {
+        try {
+            return sql ? Filter.ofSql(text) : Filter.ofTags(text);
+        } catch (IllegalFilterException illegal) {
+            throw new BrokerError(ErrorCode.ILLEGAL_FILTER_EXPRESSION, String.valueOf(illegal.getMessage()));
+        }
+    }
+}

@@ -1,0 +1,298 @@
+package io.argosy.broker.leader.consume;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.DeliveredMessage;
+import io.argosy.broker.api.Done;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.MessageLeases;
+import io.argosy.broker.api.PendingRequest;
+import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.leader.core.TopicUse;
+import io.argosy.broker.leader.core.TopicUse.Use;
+import io.argosy.broker.leader.deadletter.DeadLetters;
+import io.argosy.broker.leader.leases.ChangeProposer;
+import io.argosy.broker.leader.leases.EventLoop;
+import io.argosy.broker.leader.leases.HeldMessages.Verdict;
+import io.argosy.broker.leader.leases.LiveTerm.Room;
+import io.argosy.broker.leader.leases.ReceiptHandle;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.group.QueueRef;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.protocol.LeaseRenewal;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Implements {@link MessageLeases}. A request is validated on the calling thread and decided on the loop, and it
+ * completes when its change is committed. {@link ReceiveCall} handles a receive request.
+ */
+record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements MessageLeases {
+
+    /** For a message to become a dead letter. */
+    private static final long FORWARD_MILLIS = 60_000;
+
+    private static final String LOG_BUSY = "the log accepts no entries now";
+
+    private record Target(String group, TopicView topic) {}
+
+    /** @throws BrokerError if the caller may not acknowledge messages of the topic for the consumer group */
+    private Target authorize(CallContext context, GroupTopic source) {
+        consuming.watchQueues();
+        Requests.clientId(context);
+        TopicUse uses = consuming.parts().uses();
+        return new Target(uses.group(context, source.group()), uses.get(context, Use.SETTLE, source.topic()));
+    }
+
+    @Override
+    public void receive(CallContext context, ReceiveRequest request, Completion<List<DeliveredMessage>> completion) {
+        consuming.watchQueues();
+        try {
+            ReceiveCall.begin(consuming, request, context, completion);
+        } catch (BrokerError error) {
+            String topic = request.source().topic();
+            if (error.code() != ErrorCode.TOPIC_NOT_FOUND || !absentTopics.mayAppear(topic)) {
+                completion.reject(error);
+                return;
+            }
+            EventLoop loop = consuming.loop();
+            long sinceNanos = loop.nanoTime();
+            long untilNanos = Requests.pollUntilNanos(request.waitMax(), context, sinceNanos);
+            Runnable again = () ->
+                    receive(context.waited(context.waitedNanos() + loop.nanoTime() - sinceNanos), request, completion);
+            loop.execute(() -> absentTopics.await(
+                    topic, request.source().group(), consuming.parkingSlots(context), untilNanos, completion, again));
+        }
+    }
+
+    @Override
+    public void ack(CallContext context, GroupTopic source, List<String> handles, Completion<BitSet> completion) {
+        Target target = authorize(context, source);
+        if (handles.isEmpty()) {
+            throw new BrokerError(ErrorCode.BAD_REQUEST, "no entries to acknowledge");
+        }
+        enter(target, completion, room -> ack(handles, room, completion));
+    }
+
+    @Override
+    public void changeInvisibleDuration(CallContext context, VisibilityChange change, Completion<String> completion) {
+        Target target = authorize(context, change.source());
+        long invisibleMillis = Requests.changeInvisibleMillis(change.invisibleDuration());
+        enter(target, completion, room -> change(change, invisibleMillis, context, room, completion));
+    }
+
+    @Override
+    public void renew(CallContext context, GroupTopic source, List<String> handles, Completion<BitSet> completion) {
+        Target target = authorize(context, source);
+        int count = handles.size();
+        if (count == 0 || count > LeaseRenewal.HANDLES_MAX) {
+            throw new BrokerError(
+                    ErrorCode.BAD_REQUEST,
+                    "a renewal must have 1 to " + LeaseRenewal.HANDLES_MAX + " receipt handles, not " + count);
+        }
+        enter(target, completion, room -> renew(handles, context, room, completion));
+    }
+
+    private void renew(List<String> handles, CallContext context, Room room, Completion<BitSet> completion) {
+        if (!consuming.policies().hasAckTimeouts()) {
+            completion.reject(
+                    ErrorCode.UNSUPPORTED, "leases last 3 hours and cannot be renewed below feature level 11");
+            return;
+        }
+        if (consuming.proposer().overloaded()) {
+            completion.reject(ChangeProposer.refusal());
+            return;
+        }
+        long now = consuming.parts().clock().millis();
+        String holder = consuming.holder(context);
+        BitSet ended = new BitSet();
+        for (int i = 0; i < handles.size(); i++) {
+            Optional<ReceiptHandle> handle = ReceiptHandle.decode(handles.get(i), consuming.brokerGroup());
+            if (handle.isEmpty() || !room.subscription.held.pushLeases.renew(handle.get(), holder, now)) {
+                ended.set(i);
+            }
+        }
+        room.wake();
+        complete(ended, completion);
+    }
+
+    /**
+     * Completes an acknowledgement or a renewal. An invalid handle also waits for the log, because it may result from a
+     * change that is never replicated. The consumer then drops the message, so a deposed leader must not report it.
+     */
+    private void complete(BitSet invalid, Completion<BitSet> completion) {
+        Runnable respond = () -> completion.complete(invalid);
+        onceStored(invalid.isEmpty() ? respond : () -> onceConfirmed(respond, completion), completion);
+    }
+
+    private void enter(Target target, PendingRequest completion, Consumer<Room> action) {
+        consuming.onLeaderLoop(
+                completion, () -> consuming.term().enter(target.group, target.topic, action, completion::notLeader));
+    }
+
+    private void ack(List<String> handles, Room room, Completion<BitSet> completion) {
+        if (consuming.proposer().overloaded()) {
+            completion.reject(ChangeProposer.refusal());
+            return;
+        }
+        BitSet invalid = new BitSet();
+        for (int i = 0; i < handles.size(); i++) {
+            Optional<ReceiptHandle> handle = ReceiptHandle.decode(handles.get(i), consuming.brokerGroup());
+            invalid.set(i, handle.isEmpty() || !ack(handle.get(), room));
+        }
+        room.wake();
+        complete(invalid, completion);
+    }
+
+    /** Returns whether the message is acknowledged. */
+    private boolean ack(ReceiptHandle handle, Room room) {
+        long now = consuming.parts().clock().millis();
+        return switch (room.subscription.held.use(handle, now)) {
+            case VALID -> {
+                room.subscription.held.ack(handle);
+                yield true;
+            }
+            case ACKNOWLEDGED -> true;
+            case INVALID -> consuming.policies().hasAckTimeouts() && room.subscription.held.ackLate(handle, now);
+        };
+    }
+
+    private void change(
+            VisibilityChange change,
+            long invisibleMillis,
+            CallContext context,
+            Room room,
+            Completion<String> completion) {
+        if (consuming.proposer().overloaded()) {
+            completion.reject(ChangeProposer.refusal());
+            return;
+        }
+        long now = consuming.parts().clock().millis();
+        Optional<ReceiptHandle> handle = ReceiptHandle.decode(change.receiptHandle(), consuming.brokerGroup())
+                .filter(known -> room.subscription.held.use(known, now) == Verdict.VALID);
+        if (handle.isEmpty()) {
+            room.wake();
+            refuse(completion);
+            return;
+        }
+        ReceiptHandle changed = changed(handle.get(), invisibleMillis, change, context, room);
+        room.wake();
+        consuming.proposer().answer(outcome -> answer(outcome, changed, completion));
+    }
+
+    /**
+     * Clients give up a message then, so it must be true for every leader. The handle may have been used by an earlier
+     * try of the same call that the log did not take yet.
+     */
+    private void refuse(PendingRequest completion) {
+        onceStored(
+                () -> onceConfirmed(
+                        () -> completion.reject(
+                                ErrorCode.INVALID_RECEIPT_HANDLE, "receipt handle is unknown, used or expired"),
+                        completion),
+                completion);
+    }
+
+    /** For calls that may be made twice: the next leader is asked even if it knows already. */
+    private void onceStored(Runnable answer, PendingRequest completion) {
+        consuming.proposer().answer(outcome -> {
+            if (outcome.isDone()) {
+                answer.run();
+            } else if (outcome.isLater()) {
+                completion.reject(ErrorCode.HA_NOT_AVAILABLE, LOG_BUSY);
+            } else {
+                completion.notLeader();
+            }
+        });
+    }
+
+    /** Another replica may lead by now, and the handle be one of its own. */
+    private void onceConfirmed(Runnable answer, PendingRequest completion) {
+        CompletableFuture<Void> unused = consuming.term().confirmation().whenComplete((done, failure) -> {
+            if (failure == null) {
+                answer.run();
+            } else {
+                completion.notLeader();
+            }
+        });
+    }
+
+    /**
+     * Push consumers never extend their time: they change it when they refuse a message. Others gain time with the same
+     * call, and for them only the end of it counts.
+     */
+    private ReceiptHandle changed(
+            ReceiptHandle handle, long askedMillis, VisibilityChange change, CallContext context, Room room) {
+        String failure = consuming.parts().attempts().failuresKept().getAsBoolean() ? change.failure() : "";
+        long now = consuming.parts().clock().millis();
+        long nonce = consuming.term().nextNonce();
+        long invisibleMillis = askedMillis;
+        if (handle.autoRenew()) {
+            room.subscription.held.refused(handle);
+            // In a group that waits, trials take the place of delays.
+            invisibleMillis = room.outage.waits() || room.subscription.held.isLast(handle)
+                    ? 0
+                    : consuming
+                            .policies()
+                            .delayMillis(room.key.group(), handle.attempt(), askedMillis, change.enforceBackoff());
+        }
+        return room.subscription.held.changeVisibility(
+                handle, consuming.holder(context), now + invisibleMillis, nonce, failure);
+    }
+
+    @Override
+    public void deadLetter(CallContext context, GroupTopic source, String receiptHandle, Completion<Done> completion) {
+        Target target = authorize(context, source);
+        ReceiptHandle handle = ReceiptHandle.decode(receiptHandle, consuming.brokerGroup())
+                .orElseThrow(() -> new BrokerError(ErrorCode.INVALID_RECEIPT_HANDLE, "invalid receipt handle"));
+        if (!consuming.policies().attemptsEnd()) {
+            throw new BrokerError(
+                    ErrorCode.UNSUPPORTED,
+                    "dead-letter queues need a higher feature level: run 'argosy raft features' to see what"
+                            + " blocks the upgrade");
+        }
+        enter(target, completion, room -> {
+            long now = consuming.parts().clock().millis();
+            if (room.subscription.held.use(handle, now) != Verdict.VALID) {
+                room.wake();
+                onceConfirmed(() -> completion.complete(Done.DONE), completion);
+                return;
+            }
+            // The next leader takes the same handle, if this one does not get as far.
+            Lease lease = room.subscription.held.keep(handle, consuming.holder(context), now + FORWARD_MILLIS);
+            QueueRef queue = new QueueRef(target.group, target.topic.topicId(), handle.queueId());
+            consuming
+                    .deadLetters()
+                    .add(new DeadLetters.Dead(
+                            room,
+                            queue,
+                            handle.offset(),
+                            lease,
+                            "given up by its consumer",
+                            DeadLetters.Way.THERE,
+                            problem -> {
+                                if (room.closed()) {
+                                    completion.notLeader();
+                                } else {
+                                    completion.complete(Done.DONE);
+                                }
+                            }));
+        });
+    }
+
+    private void answer(Outcome<?> outcome, ReceiptHandle changed, Completion<String> completion) {
+        if (outcome.isDone()) {
+            completion.complete(changed.encode(consuming.brokerGroup()));
+        } else if (outcome instanceof Outcome.NotLeader) {
+            completion.notLeader();
+        } else {
+            // The next leader could find that this handle was replaced by one that no client received.
+            completion.reject(
+                    ErrorCode.HA_NOT_AVAILABLE, outcome.isLater() ? LOG_BUSY : "leadership changed, outcome unknown");
+        }
+    }
+}

@@ -1,0 +1,129 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Timestamp;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.Done;
+import io.argosy.broker.api.MessageLeases;
+import io.argosy.broker.api.MessageLeases.GroupTopic;
+import io.argosy.broker.api.MessageLeases.LeaseMode;
+import io.argosy.broker.api.MessageLeases.ReceiveRequest;
+import io.argosy.broker.api.MessageLeases.VisibilityChange;
+import io.argosy.broker.leader.leases.ConsumeConfig;
+import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.proto.v1.RenewLeasesRequest;
+import io.argosy.proto.v1.RenewLeasesResponse;
+import io.argosy.proto.v2.AckMessageEntry;
+import io.argosy.proto.v2.AckMessageRequest;
+import io.argosy.proto.v2.AckMessageResponse;
+import io.argosy.proto.v2.AckMessageResultEntry;
+import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
+import io.argosy.proto.v2.ChangeInvisibleDurationResponse;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueRequest;
+import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueResponse;
+import io.argosy.proto.v2.ReceiveMessageRequest;
+import io.argosy.proto.v2.ReceiveMessageResponse;
+import io.argosy.proto.v2.Resource;
+import io.argosy.wire.protocol.FailureText;
+import io.argosy.wire.protocol.LargeReceives;
+import io.argosy.wire.protocol.LeaseRenewal;
+import io.argosy.wire.protocol.Statuses;
+import java.time.InstantSource;
+import java.util.BitSet;
+import java.util.List;
+
+/** Translates the gRPC methods of push and simple consumers to {@link MessageLeases}. */
+public record LeaseHandlers(MessageLeases leases, DeliveryEncoder encoder, InstantSource clock) {
+
+    /** The user agent of the Node.js client, which sends retry delays in seconds as if they were milliseconds. */
+    private static final String NODE = "grpc-node-js";
+
+    private static final ByteString RECEIVE_OK =
+            ReceiveMessageResponse.newBuilder().setStatus(Statuses.OK).build().toByteString();
+
+    public void receive(CallContext context, ReceiveMessageRequest request, ResponseSink sink) {
+        int limit = LargeReceives.isRequested(request) ? LargeReceives.MESSAGES_MAX : ConsumeConfig.BATCH_MAX;
+        LeaseMode push = LeaseRenewal.isAnnounced(request) ? LeaseMode.RENEWABLE : LeaseMode.PUSH;
+        ReceiveRequest decoded = new ReceiveRequest(
+                source(request.getGroup(), request.getMessageQueue().getTopic()),
+                ConsumerFields.selector(request.getFilterExpression()),
+                ConsumerFields.batchSize(request.getBatchSize(), context, limit),
+                ConsumerFields.waitMax(request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
+                request.getAutoRenew() ? push : LeaseMode.TIMED,
+                ConsumerFields.duration(request.getInvisibleDuration()),
+                request.getAttemptId());
+        // Clients expect this order: status, messages, delivery timestamp.
+        leases.receive(context, decoded, sink.streaming(messages -> {
+            ConsumerFields.send(sink, RECEIVE_OK, messages, encoder);
+            sink.next(deliveryTimestamp(clock.millis()));
+        }));
+    }
+
+    private static ByteString deliveryTimestamp(long nowMillis) {
+        return ReceiveMessageResponse.newBuilder()
+                .setDeliveryTimestamp(Timestamp.newBuilder()
+                        .setSeconds(Math.floorDiv(nowMillis, 1000L))
+                        .setNanos(Math.floorMod(nowMillis, 1000) * 1_000_000))
+                .build()
+                .toByteString();
+    }
+
+    public void ack(CallContext context, AckMessageRequest request, ResponseSink sink) {
+        List<AckMessageEntry> entries = request.getEntriesList();
+        List<String> handles =
+                entries.stream().map(AckMessageEntry::getReceiptHandle).toList();
+        GroupTopic source = source(request.getGroup(), request.getTopic());
+        leases.ack(context, source, handles, sink.unary(invalid -> ackResponse(entries, invalid)));
+    }
+
+    private static AckMessageResponse ackResponse(List<AckMessageEntry> entries, BitSet invalid) {
+        Code failure = invalid.cardinality() == entries.size() ? Code.INVALID_RECEIPT_HANDLE : Code.MULTIPLE_RESULTS;
+        AckMessageResponse.Builder response =
+                AckMessageResponse.newBuilder().setStatus(Statuses.of(invalid.isEmpty() ? Code.OK : failure));
+        for (int i = 0; i < entries.size(); i++) {
+            response.addEntries(AckMessageResultEntry.newBuilder()
+                    .setMessageId(entries.get(i).getMessageId())
+                    .setReceiptHandle(entries.get(i).getReceiptHandle())
+                    .setStatus(Statuses.of(invalid.get(i) ? Code.INVALID_RECEIPT_HANDLE : Code.OK)));
+        }
+        return response.build();
+    }
+
+    public void renew(CallContext context, RenewLeasesRequest request, ResponseSink sink) {
+        Completion<BitSet> completion = sink.unary(ended -> RenewLeasesResponse.newBuilder()
+                .setStatus(Statuses.OK)
+                .addAllEnded(ended.stream().boxed().toList())
+                .build());
+        leases.renew(
+                context, source(request.getGroup(), request.getTopic()), request.getReceiptHandlesList(), completion);
+    }
+
+    public void changeInvisibleDuration(
+            CallContext context, ChangeInvisibleDurationRequest request, ResponseSink sink) {
+        VisibilityChange change = new VisibilityChange(
+                source(request.getGroup(), request.getTopic()),
+                request.getReceiptHandle(),
+                ConsumerFields.duration(request.getInvisibleDuration()),
+                FailureText.in(request),
+                context.userAgent().startsWith(NODE));
+        Completion<String> completion = sink.unary(handle -> ChangeInvisibleDurationResponse.newBuilder()
+                .setStatus(Statuses.OK)
+                .setReceiptHandle(handle)
+                .build());
+        leases.changeInvisibleDuration(context, change, completion);
+    }
+
+    public void deadLetter(CallContext context, ForwardMessageToDeadLetterQueueRequest request, ResponseSink sink) {
+        Completion<Done> completion = sink.unary(done -> ForwardMessageToDeadLetterQueueResponse.newBuilder()
+                .setStatus(Statuses.OK)
+                .build());
+        leases.deadLetter(
+                context, source(request.getGroup(), request.getTopic()), request.getReceiptHandle(), completion);
+    }
+
+    private static GroupTopic source(Resource group, Resource topic) {
+        return new GroupTopic(group.getName(), topic.getName());
+    }
+}

@@ -1,0 +1,106 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import com.google.protobuf.MessageOrBuilder;
+import com.google.protobuf.Timestamp;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.Done;
+import io.argosy.broker.api.Offsets;
+import io.argosy.broker.api.Offsets.GroupQueue;
+import io.argosy.broker.api.Offsets.OffsetQuery;
+import io.argosy.broker.api.Offsets.Position;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.api.QueueReads;
+import io.argosy.broker.api.QueueReads.PullMode;
+import io.argosy.broker.api.QueueReads.PullRequest;
+import io.argosy.broker.api.QueueReads.PullResult;
+import io.argosy.broker.leader.leases.ConsumeConfig;
+import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.proto.v2.GetOffsetRequest;
+import io.argosy.proto.v2.GetOffsetResponse;
+import io.argosy.proto.v2.MessageQueue;
+import io.argosy.proto.v2.PullMessageRequest;
+import io.argosy.proto.v2.PullMessageResponse;
+import io.argosy.proto.v2.QueryOffsetRequest;
+import io.argosy.proto.v2.QueryOffsetResponse;
+import io.argosy.proto.v2.UpdateOffsetRequest;
+import io.argosy.proto.v2.UpdateOffsetResponse;
+import io.argosy.wire.protocol.Statuses;
+import java.util.OptionalLong;
+
+/** Translates the gRPC methods of consumers that read by offset to {@link QueueReads} and {@link Offsets}. */
+public record PullHandlers(QueueReads reads, Offsets offsets, DeliveryEncoder encoder) {
+
+    /** The unknown field that marks a request which a replica makes for a remoting consumer. */
+    static final int REMOTING_FIELD = 1000;
+
+    public void pull(CallContext context, PullMessageRequest request, ResponseSink sink) {
+        boolean waits = !request.getLongPollingTimeout().equals(com.google.protobuf.Duration.getDefaultInstance());
+        PullMode mode = waits ? PullMode.CONSUMER : PullMode.LOOKUP;
+        PullRequest decoded = new PullRequest(
+                request.getGroup().getName(),
+                queue(request.getMessageQueue()),
+                request.getOffset(),
+                ConsumerFields.selector(request.getFilterExpression()),
+                ConsumerFields.batchSize(request.getBatchSize(), context, ConsumeConfig.BATCH_MAX),
+                ConsumerFields.waitMax(request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
+                isRemoting(request) ? PullMode.REMOTING_CONSUMER : mode);
+        reads.pull(context, decoded, sink.streaming(result -> send(sink, result)));
+    }
+
+    private void send(ResponseSink sink, PullResult result) {
+        PullMessageResponse.Builder response = PullMessageResponse.newBuilder();
+        response.setStatus(result.error().map(ErrorStatuses::of).orElse(Statuses.OK));
+        ConsumerFields.send(sink, response.build().toByteString(), result.messages(), encoder);
+        sink.next(response.clear().setNextOffset(result.nextOffset()).build().toByteString());
+    }
+
+    public void updateOffset(CallContext context, UpdateOffsetRequest request, ResponseSink sink) {
+        GroupQueue queue =
+                new GroupQueue(request.getGroup().getName(), queue(request.getMessageQueue()), isRemoting(request));
+        Completion<Done> completion = sink.unary(
+                done -> UpdateOffsetResponse.newBuilder().setStatus(Statuses.OK).build());
+        offsets.commit(context, queue, request.getOffset(), completion);
+    }
+
+    public void getOffset(CallContext context, GetOffsetRequest request, ResponseSink sink) {
+        GroupQueue queue =
+                new GroupQueue(request.getGroup().getName(), queue(request.getMessageQueue()), isRemoting(request));
+        Completion<Long> completion = sink.unary(offset -> GetOffsetResponse.newBuilder()
+                .setStatus(Statuses.OK)
+                .setOffset(offset)
+                .build());
+        offsets.committed(context, queue, completion);
+    }
+
+    public void queryOffset(CallContext context, QueryOffsetRequest request, ResponseSink sink) {
+        QueueName queue = queue(request.getMessageQueue());
+        OptionalLong time =
+                request.hasTimestamp() ? OptionalLong.of(millis(request.getTimestamp())) : OptionalLong.empty();
+        OffsetQuery query = switch (request.getQueryOffsetPolicy()) {
+            case BEGINNING -> new OffsetQuery(queue, Position.BEGINNING, time);
+            case END -> new OffsetQuery(queue, Position.END, time);
+            case TIMESTAMP -> new OffsetQuery(queue, Position.TIMESTAMP, time);
+            // An unknown policy gets the same error as a missing time, after the permission check.
+            case UNRECOGNIZED -> new OffsetQuery(queue, Position.TIMESTAMP, OptionalLong.empty());
+        };
+        Completion<Long> completion = sink.unary(offset -> QueryOffsetResponse.newBuilder()
+                .setStatus(Statuses.OK)
+                .setOffset(offset)
+                .build());
+        offsets.find(context, query, completion);
+    }
+
+    /** Saturates, because a client can send any number of seconds. */
+    private static long millis(Timestamp time) {
+        return Math.max(0, Math.min(time.getSeconds(), 1_000_000_000_000L)) * 1000 + time.getNanos() / 1_000_000;
+    }
+
+    private static QueueName queue(MessageQueue queue) {
+        return new QueueName(queue.getTopic().getName(), queue.getId());
+    }
+
+    private static boolean isRemoting(MessageOrBuilder request) {
+        return request.getUnknownFields().hasField(REMOTING_FIELD);
+    }
+}
