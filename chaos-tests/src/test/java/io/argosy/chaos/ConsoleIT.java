@@ -286,7 +286,7 @@ class ConsoleIT {
                   { at: '2026-02-01T00:00:00Z', what: 'TAKEN', until: '2026-02-01T00:00:30Z', text: 'by job-%s, until 2026-02-01T00:00:30Z' }] }
                 """.formatted(typed));
         String trouble = browser.evaluate("""
-                import('./troubles.js').then(words => words.sentences({ code: 'PAUSED', until: '2026-02-01T00:00:30Z',
+                import('./troubles.js').then(words => words.issueTexts({ code: 'PAUSED', until: '2026-02-01T00:00:30Z',
                   what: 'The consumer group is paused until 2026-02-01T00:00:30Z: import of %s.', next: '' })[0])
                 """.formatted(typed));
 

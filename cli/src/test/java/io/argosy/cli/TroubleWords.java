@@ -23,8 +23,8 @@ final class TroubleWords {
     private static final String SCRIPT = """
             import fs from 'node:fs';
             Object.defineProperty(globalThis, 'navigator', { value: { language: 'zh-CN' } });
-            const { sentences, title } = await import('./troubles.js');
-            console.log(JSON.stringify(JSON.parse(fs.readFileSync('troubles.json')).map(t => [title(t).join(''), ...sentences(t)])));
+            const { issueTexts, issueTitle } = await import('./troubles.js');
+            console.log(JSON.stringify(JSON.parse(fs.readFileSync('troubles.json')).map(t => [issueTitle(t).join(''), ...issueTexts(t)])));
             """;
 
     /** With its arguments: it ends where the sentence goes on. */

@@ -45,6 +45,10 @@ public final class Console implements AutoCloseable {
             Map.entry("/troubles.js", "text/javascript; charset=utf-8"),
             Map.entry("/messages.js", "text/javascript; charset=utf-8"),
             Map.entry("/json.js", "text/javascript; charset=utf-8"),
+            Map.entry("/api.js", "text/javascript; charset=utf-8"),
+            Map.entry("/dialog.js", "text/javascript; charset=utf-8"),
+            Map.entry("/layout.js", "text/javascript; charset=utf-8"),
+            Map.entry("/navigation.js", "text/javascript; charset=utf-8"),
             Map.entry("/door.js", "text/javascript; charset=utf-8"),
             Map.entry("/frame.js", "text/javascript; charset=utf-8"));
 

@@ -1,44 +1,15 @@
 // The frame around the pages: addresses, search, the dialog for actions, and the look at the cluster every few seconds.
 
-import { L, answerOf, choose, copy, fill, h, isNow, lang, line, name, quoted, s, shape, theme, zone } from './parts.js';
-import { call, enter, leave } from './door.js';
-import { routes } from './pages.js';
+import { ask } from './api.js';
+import { CLUSTER_CHANGED } from './dialog.js';
+import { enter } from './door.js';
+import { routes } from './layout.js';
+import { guest, link, menuWords, navList, where } from './navigation.js';
+import { L, choose, fill, h, lang, name, s, theme, zone } from './parts.js';
 import './messages.js';
+import './pages.js';
 
 const AGAIN_MILLIS = 5000, LIVE_MILLIS = 2000;
-
-const places = [
-  ['', 'Overview', '概览'], ['topics', 'Topics', '主题'], ['groups', 'Consumer groups', '消费组'], ['messages', 'Messages', '消息'], ['dead', 'Dead letters', '死信'],
-  ['timers', 'Delayed', '延时消息'], ['transactions', 'Transactions', '事务'], ['cluster', 'Cluster', '集群'], ['clients', 'Clients', '客户端'],
-];
-
-// ---------------------------------------------------------------- addresses: #/groups/billing?hours=24
-
-function where() {
-  const [at, query] = (location.hash.replace(/^#\/?/, '') || '').split('?');
-  const parts = at.split('/').map(part => { try { return decodeURIComponent(part); } catch { return part; } });
-  return { page: parts[0], thing: parts.slice(1).join('/'), query: new URLSearchParams(query) };
-}
-
-export const link = (page, thing, query) => `#/${page}${thing ? '/' + encodeURIComponent(thing) : ''}${query ? '?' + new URLSearchParams(query) : ''}`;
-
-// ---------------------------------------------------------------- questions
-
-export async function ask(path, query) {
-  const text = query && String(new URLSearchParams(query));
-  const json = await call(path + (text ? '?' + text : ''));
-  if (json.now) isNow(json.now);
-  return json;
-}
-
-async function run(words) {
-  try {
-    const json = await call('run', { method: 'POST', body: JSON.stringify({ words: words.slice(1) }) });
-    return json.error ? { exitCode: 1, out: '', err: json.error } : json.running ? json : { ...json, out: answerOf(words, json.out), err: answerOf(words, json.err) };
-  } catch {
-    return { exitCode: 1, out: '', err: L('The console server is not responding. Check whether the command took effect before you retry.', '控制台没有应答。重试之前请先确认是否已经执行。') };
-  }
-}
 
 // ---------------------------------------------------------------- only what changed is drawn again
 
@@ -60,79 +31,6 @@ function morph(old, fresh) {
   const before = [...old.childNodes], after = [...fresh.childNodes];
   after.forEach((child, i) => (i < before.length ? morph(before[i], child) : old.append(child)));
   before.slice(after.length).forEach(child => child.remove());
-}
-
-// ---------------------------------------------------------------- the dialog: what will happen, the command, then the deed
-
-/**
- * action: { title, text, fields: [{ key, label, options | value, long }], command: chosen => words, dry: whether the command has --dry-run,
- *           undo: text, verb, done }
- */
-export function act(action) {
-  const chosen = Object.fromEntries((action.fields || []).map(f => [f.key, f.value ?? f.options[0][0]]));
-  const code = h('code'), answer = h('pre.answer', { hidden: true, role: 'status' });
-  const deed = h('button.main', {}, action.verb);
-  let asked = 0, told = 0, runs = false;
-  const tell = text => { answer.textContent = text; answer.hidden = !text; };
-  /** Not before its outcome shows, with the Enter key neither. */
-  const ready = () => { deed.disabled = runs || (!!action.dry && told !== asked); };
-  async function tryIt() {
-    const mine = ++asked;
-    await new Promise(later => { setTimeout(later, 300); });
-    if (mine !== asked || !dialog.isConnected) return;
-    const words = action.command(chosen), result = await run([...words.slice(0, 3), '--dry-run', ...words.slice(3)]);
-    if (mine !== asked) return;
-    tell(result.exitCode ? result.err : result.out);
-    told = mine;
-    ready();
-  }
-  function show() {
-    code.textContent = line(action.command(chosen));
-    tell('');
-    if (action.dry) tryIt();
-    ready();
-  }
-  async function go() {
-    runs = true;
-    ready();
-    const result = await run(action.command(chosen));
-    runs = false;
-    ready();
-    if (result.running) {
-      dialog.close();
-      return note(L('The command is still running in the background.', '正在执行，可能需要一些时间。'));
-    }
-    if (result.exitCode) return tell(result.err || result.out);
-    dialog.close();
-    note(result.out && !result.out.includes('\n') ? L(result.out, [action.done, quoted(result.out)]) : action.done);
-    setTimeout(refresh, 400);
-  }
-  const field = f => {
-    const change = event => { chosen[f.key] = event.target.value; show(); };
-    return f.options
-      ? h('fieldset' + (f.options.some(([, text]) => text.length > 24) ? '.stack' : ''), {}, h('legend', {}, f.label), f.options.map(([value, text]) => h('label.choice', {}, h('input', { type: 'radio', name: f.key, value, checked: value === chosen[f.key], onchange: change }), h('span', {}, text))))
-      : h('label.field', {}, h('span', {}, f.label), f.long ? h('textarea', { rows: 3, oninput: change }, f.value) : h('input', { type: 'text', value: f.value, oninput: change }));
-  };
-  const dialog = h('dialog', { 'aria-labelledby': 'deed', onclose: () => dialog.remove() },
-    h('form', { onsubmit: event => { event.preventDefault(); go(); } },
-      h('h2', { id: 'deed' }, action.title),
-      h('p', {}, action.text),
-      (action.fields || []).map(field),
-      h('div.same', {}, h('p.small', {}, L('Equivalent CLI command', '等同于命令')), h('div.command.block', {}, code, copy(() => code.textContent))),
-      answer,
-      action.undo && h('p.small', {}, action.undo),
-      h('div.buttons', {}, h('button', { type: 'button', onclick: () => dialog.close() }, L('Cancel', '取消')), deed)));
-  document.body.append(dialog);
-  dialog.showModal();
-  show();
-}
-
-export const actButton = (text, action, main) => h('button' + (main ? '.main' : ''), { type: 'button', onclick: () => act(action()) }, text);
-
-function note(text) {
-  const told = h('div.told', { role: 'status' }, text);
-  document.body.append(told);
-  setTimeout(() => told.remove(), 5000);
 }
 
 // ---------------------------------------------------------------- search: topics and groups by part of a name, messages by id or key
@@ -183,22 +81,6 @@ function search() {
 
 /** The load line of a ship, as on every hull. */
 const sign = () => s('svg.sign', { viewBox: '0 0 24 24', 'aria-hidden': 'true' }, s('circle', { cx: 12, cy: 12, r: 7 }), s('path', { d: 'M1 12h22' }));
-
-const marks = {};
-let user = '';
-
-/** Who has logged in, if the cluster has access control. */
-const guest = () => user && [h('span', {}, name(user)), h('button.quiet', { type: 'button', onclick: leave }, L('Log out', '退出'))];
-
-const count = mark => mark && h('span.count.' + mark.kind, { 'aria-label': L(`Health issues: ${mark.count}`, `${mark.count} 项需要查看`) }, shape(mark.kind), String(mark.count));
-
-/** Where the pages are behind a button, that has the marks of all. */
-function menuWords() {
-  const all = Object.values(marks), kind = all.some(each => each.kind === 'wrong') ? 'wrong' : 'late';
-  return h('span', {}, L('Menu', '菜单'), count(all.length > 0 && { kind, count: all.reduce((sum, each) => sum + each.count, 0) }));
-}
-
-const navList = page => h('ul', {}, places.map(([key, en, zh]) => h('li', {}, h('a', { href: link(key), 'aria-current': key === page ? 'page' : null }, h('span', {}, L(en, zh)), count(marks[key])))));
 
 function frame(page) {
   const themes = [['system', L('System', '跟随系统')], ['light', L('Light', '浅色')], ['dark', L('Dark', '深色')]];
@@ -253,17 +135,6 @@ async function refresh(focus) {
   else if (!once || shown.querySelector('[aria-busy], [data-again]')) timer = setTimeout(refresh, AGAIN_MILLIS);
 }
 
-/** For the pages: how many things need somebody, by page. */
-export function mark(answer) {
-  if (user !== (answer.user || '')) {
-    user = answer.user || '';
-    document.getElementById('guest')?.replaceChildren(...[guest()].flat().filter(Boolean));
-  }
-  if (!answer.marks) return;
-  Object.keys(marks).forEach(key => delete marks[key]);
-  Object.assign(marks, answer.marks);
-}
-
 function draw(event) {
   const { page } = where();
   dress();
@@ -288,4 +159,5 @@ addEventListener('keydown', event => {
     rows[Math.max(0, Math.min(rows.length - 1, at + (event.key === 'ArrowDown' ? 1 : -1)))].focus();
   }
 });
+addEventListener(CLUSTER_CHANGED, () => refresh());
 enter(draw);

@@ -1,10 +1,12 @@
 // Single messages: found by topic, key, time and condition; and the whole life of one.
 
-import { L, b, breaks, clock, clocks, h, instant, last, n, name, one, option, quoted, s, say, state, table } from './parts.js';
 import { chart } from './charts.js';
-import { actButton, link } from './frame.js';
+import { actButton } from './dialog.js';
 import { formatJson } from './json.js';
-import { empty, failure, head, noReader, noTopics, none, page, part, produce, redriveOne, routes, why } from './pages.js';
+import { empty, head, noReader, noTopics, none, page, part, routes } from './layout.js';
+import { link } from './navigation.js';
+import { failure, produce, redriveOne, why } from './pages.js';
+import { L, b, breaks, clock, clocks, h, instant, last, n, name, one, option, quoted, s, say, state, table } from './parts.js';
 
 /** A live tail searches only this far back, so that a filter with few matches does not scan the whole log at each refresh. */
 const LIVE_MINUTES = 5;

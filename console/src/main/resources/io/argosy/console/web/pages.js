@@ -1,83 +1,12 @@
 // The pages. Each begins with how things are, in a sentence; then the command that says the same; then figures.
 
-import { L, b, big, breaks, clock, command, gigabytes, h, last, n, name, now, one, option, quoted, rate, say, shape, span, state, table } from './parts.js';
+import { ask } from './api.js';
 import { bar, byHour, histogram, lagChart, sparks } from './charts.js';
-import { actButton, ask, link, mark } from './frame.js';
-import { level, place, sentences as told, title as titleOf } from './troubles.js';
-
-export const routes = {};
-
-// ---------------------------------------------------------------- the common parts of pages
-
-export const head = ({ up, title, sentence, more, says, acts }) => h('header.head', {},
-  h('div.title', {}, up && h('a.up', { href: link(up[0]) }, up[1]), h('h1', {}, h('bdi', {}, title))),
-  h('p.sentence', {}, sentence), more && h('p.more', {}, more),
-  h('div.under', {}, says && command(...says), acts && h('div.acts', {}, acts)));
-
-export const part = (title, wide, ...inside) => h('section.w' + wide, {}, title && h('h2', {}, title), inside);
-
-const figures = list => h('dl.figures.w12', {}, list.filter(Boolean).map(([term, value, under, drawn]) =>
-  h('div', {}, h('dt', {}, term), h('dd', {}, h('b', {}, value), under && h('small', {}, under)), drawn && h('dd.drawn', {}, drawn))));
-
-export const empty = (title, sentence, more, says, up) => h('div.page', {}, head({ up, title, sentence, more, says }));
-
-/** A user may lack the right to see some: then nothing is said of all. */
-export const none = (a, en, zh, seenEn, seenZh) => (a.user ? L(seenEn, seenZh) : L(en, zh));
-
-export const noTopics = a => none(a, 'There are no topics yet.', '还没有主题。', 'There are no topics that you have permission to view.', '没有您可以查看的主题。');
-
-export const noReader = a => none(a, 'No consumer group subscribes to this topic.', '没有消费组读取它。', 'No consumer group visible to you subscribes to this topic.', '您可以查看的消费组都不读取它。');
-
-routes.waits = () => h('div.page', { 'aria-busy': 'true' }, h('header.head', {}, h('p.sentence.faint', {}, L('Loading …', '正在加载……'))),
-  h('div.w12.blank', { 'aria-hidden': 'true' }, Array.from({ length: 8 }, () => h('i'))));
-
-/** Another try may have an answer. */
-const again = shown => { shown.setAttribute('data-again', ''); return shown; };
-
-routes.silent = () => again(empty(L('No response', '没有应答'), L('The console server is not responding.', '控制台没有应答。'),
-  L('Messaging is not affected. Restart the console at the same address. This page retries every 5 s.', '消息收发不受影响：请在原处重新启动控制台。本页面每 5 秒重试一次。'), ['argosy', 'console']));
-
-routes.unknown = (thing, query, page) => empty(L('Page not found', '不存在'), say('The page {t} does not exist.', '没有 {t} 这个页面。', { t: b(page) }), L('Check the URL.', '地址可能有误。'), ['argosy', 'cluster', 'status']);
-
-const OLD_MILLIS = 30000;
-
-const banner = (title, text) => h('aside.banner', { role: 'alert' }, shape('wrong'), h('div', {}, h('b', {}, title), h('p', {}, text)));
-
-const noBroker = a => say('No broker has responded since {at}.', '自 {at} 起没有 broker 应答。', { at: clock(a.at) });
-
-const noLeader = a => a.leaderless?.length > 0 && banner(say('{g} {has} no leader.', '{g} 没有主节点。', { g: a.leaderless.join(', '), has: one(a.leaderless.length, 'has', 'have') }),
-  L('Values that require a leader are shown as a dash. Other values may be stale.', '只有主节点知道的数据显示为短横线，其余数据可能已过时。'));
-
-/** What the reader must know of all figures on the page. */
-const warnings = a => {
-  const at = clock(a.at, true);
-  // The overview says it in its first sentence.
-  if (a.down) return a.needed ? [] : banner(noBroker(a), L('The values below are from that time.', '以下是当时的数据。'));
-  return [
-    // Pages that list troubles have it there.
-    !a.troubles && noLeader(a),
-    a.problem ? banner(say('These values are from {at}. The last refresh failed:', '以下数据截至 {at}，之后未能更新：', { at }), quoted(a.problem))
-      : a.now - a.at > OLD_MILLIS && banner(say('These values are from {at}.', '以下数据截至 {at}。', { at }), L('The cluster is responding slowly. A machine may be down.', '集群应答缓慢：可能有机器停机。')),
-    a.lacks && banner(L('Part of the cluster is not responding, so its data is missing from this page:', '集群有一部分没有应答，这里缺少它的数据：'), quoted(a.lacks)),
-  ];
-};
-
-/**
- * Asks, and shows what came; or says why nothing came.
- * missing: instead, if there is no such thing; form: stays if the question is refused, so that it can be put right
- */
-export async function page(path, query, title, says, inside, missing, form) {
-  const answer = await ask(path, query);
-  mark(answer);
-  if (!answer.at && !answer.problem) return routes.waits();
-  if (answer.missing && missing) return missing(answer);
-  if (answer.refused) return h('div.page', {}, head({ title, sentence: L('The request was rejected.', '请求被拒绝。'), more: quoted(answer.failed), says }), form?.(answer));
-  if (!answer.at || answer.failed) {
-    return again(h('div.page', {}, answer.at > 0 && (answer.down ? banner(noBroker(answer), L('This page retries every 5 s.', '本页面每 5 秒重试一次。')) : noLeader(answer)),
-      head({ title, sentence: L('The cluster did not respond to this request.', '集群没有回答这个请求。'), more: quoted(answer.failed || answer.problem), says })));
-  }
-  return h('div.page', {}, warnings(answer), inside(answer));
-}
+import { actButton } from './dialog.js';
+import { figures, head, noBroker, noReader, noTopics, none, page, part, routes } from './layout.js';
+import { link } from './navigation.js';
+import { L, b, big, breaks, clock, command, gigabytes, h, last, n, name, now, one, option, quoted, rate, say, shape, span, state, table } from './parts.js';
+import { issueTexts, issueTitle, level, place } from './troubles.js';
 
 // ---------------------------------------------------------------- consumer groups: their state in words
 
@@ -103,8 +32,8 @@ const some = (list, places) => places.map(i => list[i]);
 
 /** What to do stands on the page that it leads to; for replicas, where no button does it, here as well. */
 function trouble(t) {
-  const [at, thing, button] = place(t), href = link(at, thing), [what, next, said] = told(t);
-  return h('li.problem', {}, shape(level(t)), h('div', {}, h('h2', {}, h('a', { href }, titleOf(t))), h('p', {}, breaks(what), at === 'cluster' && [L(' ', ''), next], quoted(said))), h('div.acts', {}, h('a.button', { href }, button)));
+  const [at, thing, button] = place(t), href = link(at, thing), [what, next, said] = issueTexts(t);
+  return h('li.problem', {}, shape(level(t)), h('div', {}, h('h2', {}, h('a', { href }, issueTitle(t))), h('p', {}, breaks(what), at === 'cluster' && [L(' ', ''), next], quoted(said))), h('div.acts', {}, h('a.button', { href }, button)));
 }
 
 routes[''] = () => page('overview', null, L('Overview', '概览'), ['argosy', 'cluster', 'status'], a => {
@@ -238,7 +167,7 @@ const forget = (group, topic) => ({
 });
 
 const holds = (group, r) => {
-  const [what, next, said] = told(r);
+  const [what, next, said] = issueTexts(r);
   return reason(level(r), breaks(what), [next, quoted(said)], r.code === 'LEFT_TOPIC' ? actButton(L('Remove offsets …', '删除位点……'), () => forget(group, r.topic))
     : r.messageId ? h('a.button', { href: link('messages', r.messageId) }, L('View message', '查看消息'))
     : r.page === 'dead' ? h('a.button', { href: link('dead', group) }, place(r)[2]) : r.code === 'PAUSED' ? actButton(L('Resume now', '立即恢复'), () => resume(group)) : ['FEWER', 'NO_CONSUMER'].includes(r.code) && r.client && h('a.button', { href: link('clients', '', { find: group }) }, L('View clients', '查看客户端')));
@@ -457,8 +386,8 @@ const disks = { OK: () => L('OK', '正常'), FULL: () => state('wrong', L('full'
 const size = bytes => (bytes === undefined ? '–' : bytes < 1e9 ? `${n(bytes / 1e6)} MB` : gigabytes(bytes));
 
 function ofReplicas(t) {
-  const [what, next, said] = told(t);
-  return reason(level(t), titleOf(t), [breaks(what + L(' ', '') + next), quoted(said)]);
+  const [what, next, said] = issueTexts(t);
+  return reason(level(t), issueTitle(t), [breaks(what + L(' ', '') + next), quoted(said)]);
 }
 
 const LEFT_SHOWN = 50;

@@ -72,10 +72,10 @@ const words = {
   KEEPS: ['{t} is keeping up', '{t} 正常', () => ['一切正常，跟得上。', '']],
 };
 
-export const title = t => say(words[t.code][0], words[t.code][1], { t: t.thing, topic: t.topic, of: t.thing && L(` of ${t.thing}`, `${t.thing} `) });
+export const issueTitle = t => say(words[t.code][0], words[t.code][1], { t: t.thing, topic: t.topic, of: t.thing && L(` of ${t.thing}`, `${t.thing} `) });
 
 /** What it is, what to do, and what is to be quoted. Lines of replicas are the command's, which begin in small letters. */
-export function sentences(t) {
+export function issueTexts(t) {
   return lang === 'zh' ? words[t.code][2](t) : [clocks(t.what, t.at, t.until).replace(/^[a-z]/, first => first.toUpperCase()), t.next];
 }
 
