@@ -221,7 +221,7 @@ class ConsoleIT {
 
     @Test
     void timesAreShownAndTypedInTheZoneOfTheReader() throws Exception {
-        browser.await("import('./door.js').then(door => door.call('messages?topic=-looks'))"
+        browser.await("import('./session.js').then(session => session.call('messages?topic=-looks'))"
                 + ".then(answer => !!(window.stored = answer.messages?.[0]?.storedAt))");
         Instant stored = Instant.parse(browser.evaluate("stored"));
         OffsetDateTime there = stored.atZone(ZONE).toOffsetDateTime();
@@ -237,9 +237,9 @@ class ConsoleIT {
                         "--from " + there.format(DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ssxxx", Locale.ROOT)))
                 .contains("<img src=x");
         assertThat(browser.evaluate("""
-                import('./parts.js').then(({ clock, instant }) => [-400, -40, -1, 0, 1, 400].map(days => Math.floor(Date.now() / 1e3) * 1e3 + days * 864e5)
-                  .filter(at => Date.parse(instant(clock(at, true))) !== at).join()
-                  + ['', '1h', '02-30', '25:00', '2026-01-31T12:00:00Z'].filter(text => instant(text) !== text).join())
+                import('./components.js').then(({ clock, parseLocalTime }) => [-400, -40, -1, 0, 1, 400].map(days => Math.floor(Date.now() / 1e3) * 1e3 + days * 864e5)
+                  .filter(at => Date.parse(parseLocalTime(clock(at, true))) !== at).join()
+                  + ['', '1h', '02-30', '25:00', '2026-01-31T12:00:00Z'].filter(text => parseLocalTime(text) !== text).join())
                 """)).as("not read as it was shown").isEmpty();
         show("timers");
         browser.await("!!document.querySelector('.column')");
@@ -364,7 +364,7 @@ class ConsoleIT {
 
     /** Runs a command as a button would, which is much faster than starting the CLI. */
     private static void runInConsole(String words) throws Exception {
-        assertThat(browser.evaluate("import('./door.js').then(door => door.call('run', { method: 'POST',"
+        assertThat(browser.evaluate("import('./session.js').then(session => session.call('run', { method: 'POST',"
                         + " body: JSON.stringify({ words: [" + words + "] }) })).then(JSON.stringify)"))
                 .containsAnyOf("\"exitCode\":0", "\"running\":true");
     }
@@ -441,7 +441,7 @@ class ConsoleIT {
 
     @Test
     void chinesePagesHaveNoEnglishSentences() throws Exception {
-        browser.evaluate("import('./parts.js').then(parts => parts.choose('lang', 'zh'))");
+        browser.evaluate("import('./components.js').then(ui => ui.setPreference('lang', 'zh'))");
         try {
             for (String page : pages()) {
                 show(page);
@@ -452,7 +452,7 @@ class ConsoleIT {
                 assertThat(browser.evaluate(OWN_WORDS)).as(bad).doesNotContainPattern(ENGLISH);
             }
         } finally {
-            browser.evaluate("import('./parts.js').then(parts => parts.choose('lang', 'en'))");
+            browser.evaluate("import('./components.js').then(ui => ui.setPreference('lang', 'en'))");
         }
     }
 
@@ -510,7 +510,7 @@ class ConsoleIT {
     /** What is typed stays while a refusal comes, and so does the page if the end of one comes after the login. */
     private static void aLateRefusalLocksNothing(String secret) throws Exception {
         browser.evaluate("""
-                import('./door.js').then(async door => {
+                import('./session.js').then(async session => {
                   const read = Response.prototype.json, form = document.querySelector('form');
                   const refusal = () => new Promise(begun => {
                     Response.prototype.json = async function () {
@@ -520,7 +520,7 @@ class ConsoleIT {
                       return json;
                     };
                     window.answered = false;
-                    door.call('overview').then(() => { window.answered = true; });
+                    session.call('overview').then(() => { window.answered = true; });
                   });
                   location.hash = '#/groups';
                   (await refusal())();

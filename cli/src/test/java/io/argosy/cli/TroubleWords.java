@@ -60,7 +60,7 @@ final class TroubleWords {
                 Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
                         .anyMatch(each -> Files.isExecutable(Path.of(each, "node"))),
                 "SKIPPED: there is no Node.js, so the Chinese words of troubles are not tested");
-        for (String script : List.of("troubles.js", "parts.js")) {
+        for (String script : List.of("troubles.js", "components.js")) {
             Files.copy(PAGES.resolve(script), folder.resolve(script));
         }
         Files.writeString(folder.resolve("package.json"), "{\"type\": \"module\"}");

@@ -39,7 +39,7 @@ public final class Console implements AutoCloseable {
             Map.entry("/", "text/html; charset=utf-8"),
             Map.entry("/console.css", "text/css; charset=utf-8"),
             Map.entry("/icon.svg", "image/svg+xml"),
-            Map.entry("/parts.js", "text/javascript; charset=utf-8"),
+            Map.entry("/components.js", "text/javascript; charset=utf-8"),
             Map.entry("/charts.js", "text/javascript; charset=utf-8"),
             Map.entry("/pages.js", "text/javascript; charset=utf-8"),
             Map.entry("/troubles.js", "text/javascript; charset=utf-8"),
@@ -49,8 +49,8 @@ public final class Console implements AutoCloseable {
             Map.entry("/dialog.js", "text/javascript; charset=utf-8"),
             Map.entry("/layout.js", "text/javascript; charset=utf-8"),
             Map.entry("/navigation.js", "text/javascript; charset=utf-8"),
-            Map.entry("/door.js", "text/javascript; charset=utf-8"),
-            Map.entry("/frame.js", "text/javascript; charset=utf-8"));
+            Map.entry("/session.js", "text/javascript; charset=utf-8"),
+            Map.entry("/app.js", "text/javascript; charset=utf-8"));
 
     private final HttpServer http;
     private final Watcher watcher;

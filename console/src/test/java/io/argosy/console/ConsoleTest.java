@@ -97,7 +97,7 @@ class ConsoleTest {
         URI entrance = URI.create(console.address("127.0.0.1"));
         HttpResponse<String> entered =
                 http.send(HttpRequest.newBuilder(entrance).build(), BodyHandlers.ofString());
-        assertThat(entered.body()).contains("frame.js");
+        assertThat(entered.body()).contains("app.js");
         assertThat(entered.headers().map())
                 .as("other programs on this host would get a cookie")
                 .doesNotContainKey("set-cookie");
@@ -128,7 +128,13 @@ class ConsoleTest {
                 .doesNotContain("unsafe-inline");
         assertThat(page.body()).doesNotContain("style=").doesNotContain("onclick");
         for (String file : List.of(
-                "/console.css", "/parts.js", "/charts.js", "/pages.js", "/messages.js", "/door.js", "/frame.js")) {
+                "/console.css",
+                "/components.js",
+                "/charts.js",
+                "/pages.js",
+                "/messages.js",
+                "/session.js",
+                "/app.js")) {
             assertThat(get(file).statusCode()).as(file).isEqualTo(200);
         }
     }
@@ -148,7 +154,7 @@ class ConsoleTest {
             }
         }
 
-        assertThat(seen).contains(URI.create("/tools/argosy/door.js"), URI.create("/tools/argosy/api/login"));
+        assertThat(seen).contains(URI.create("/tools/argosy/session.js"), URI.create("/tools/argosy/api/login"));
         assertThat(json(get("/tools/argosy/api/groups")).path("all").asInt()).isPositive();
         assertThat(get("/tools/argosy?token=1").headers().firstValue("location"))
                 .hasValue("./argosy/?token=1");

@@ -49,7 +49,8 @@ final class ScriptImportsTest {
     private static Set<String> unorderable(Map<String, String> sources) {
         Map<String, List<String>> imports = new TreeMap<>();
         sources.forEach((name, source) -> imports.put(
-                name, IMPORT.matcher(source).results().map(match -> match.group(1)).toList()));
+                name,
+                IMPORT.matcher(source).results().map(match -> match.group(1)).toList()));
         boolean removed = true;
         while (removed) {
             removed = imports.values().removeIf(names -> names.stream().noneMatch(imports::containsKey));

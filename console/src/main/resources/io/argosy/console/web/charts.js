@@ -1,6 +1,6 @@
 // Charts, drawn to the width that they get. A chart with the same figures is the same chart: `data-key` says so.
 
-import { L, aheadMillis, clock, h, lang, n, now, one, s, short, tick } from './parts.js';
+import { L, clock, h, lang, n, now, one, s, short, tick, zoneOffsetMillis } from './components.js';
 
 const keyOf = values => {
   let hash = 0;
@@ -42,7 +42,7 @@ function runs(values, place) {
  * Small charts of a day's values, all on one scale of time: the fewest hours that hold what was measured, since a console that has just started
  * has a few minutes to show. `en` and `zh` name those hours.
  */
-export function sparks(days) {
+export function sparklines(days) {
   const measured = Math.max(0, ...days.map(day => (day.some(v => v !== null) ? 1 - day.findIndex(v => v !== null) / day.length : 0)));
   const hours = [1, 3, 6, 12].find(each => measured <= each / 24) || 24, en = `${hours} ${one(hours, 'hour', 'hours')}`, zh = `${hours} 小时`;
   return { en, zh, draw: day => spark(day.slice(-day.length * hours / 24), L(`Rate over the last ${en}`, `最近 ${zh}的速率`)) };
@@ -66,7 +66,7 @@ function ticks(from, to, most) {
   const steps = [1, 2, 5, 10, 15, 30, 60, 120, 180, 240, 360, 720].map(m => m * 6e4);
   const step = steps.find(each => (to - from) / each <= most) || 864e5;
   const list = [];
-  for (let at = Math.ceil((from + aheadMillis(from)) / step) * step; at <= to + aheadMillis(to); at += step) list.push(at - aheadMillis(at - aheadMillis(from)));
+  for (let at = Math.ceil((from + zoneOffsetMillis(from)) / step) * step; at <= to + zoneOffsetMillis(to); at += step) list.push(at - zoneOffsetMillis(at - zoneOffsetMillis(from)));
   return list;
 }
 
@@ -121,7 +121,7 @@ export function lagChart(history, stepMillis, future, late, label) {
 export function byHour(quarters) {
   const hours = new Map();
   for (const { from, messages } of quarters) {
-    const at = Date.parse(from), full = at - ((at + aheadMillis(at)) % 36e5);
+    const at = Date.parse(from), full = at - ((at + zoneOffsetMillis(at)) % 36e5);
     hours.set(full, (hours.get(full) || 0) + messages);
   }
   return [...hours].map(([from, messages]) => ({ from, messages }));

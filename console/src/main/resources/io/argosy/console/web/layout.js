@@ -1,43 +1,43 @@
 // The route table and the parts that all pages share: header, sections, warning banners, and loading and error states.
 
-import { ask } from './api.js';
-import { link, mark } from './navigation.js';
-import { L, b, clock, command, h, one, quoted, say, shape } from './parts.js';
+import { get } from './api.js';
+import { L, b, clock, command, h, one, quoted, say, shape } from './components.js';
+import { link, updateNavigation } from './navigation.js';
 
 /** Maps a page name to the function that renders it. Each module with pages adds its routes when it is imported. */
 export const routes = {};
 
-export const head = ({ up, title, sentence, more, says, acts }) => h('header.head', {},
+export const pageHeader = ({ up, title, sentence, more, cli, acts }) => h('header.head', {},
   h('div.title', {}, up && h('a.up', { href: link(up[0]) }, up[1]), h('h1', {}, h('bdi', {}, title))),
   h('p.sentence', {}, sentence), more && h('p.more', {}, more),
-  h('div.under', {}, says && command(...says), acts && h('div.acts', {}, acts)));
+  h('div.under', {}, cli && command(...cli), acts && h('div.acts', {}, acts)));
 
-export const part = (title, wide, ...inside) => h('section.w' + wide, {}, title && h('h2', {}, title), inside);
+export const section = (title, wide, ...inside) => h('section.w' + wide, {}, title && h('h2', {}, title), inside);
 
 export const figures = list => h('dl.figures.w12', {}, list.filter(Boolean).map(([term, value, under, drawn]) =>
   h('div', {}, h('dt', {}, term), h('dd', {}, h('b', {}, value), under && h('small', {}, under)), drawn && h('dd.drawn', {}, drawn))));
 
-export const empty = (title, sentence, more, says, up) => h('div.page', {}, head({ up, title, sentence, more, says }));
+export const emptyPage = (title, sentence, more, cli, up) => h('div.page', {}, pageHeader({ up, title, sentence, more, cli }));
 
 /** A user may lack the right to see some: then nothing is said of all. */
 export const none = (a, en, zh, seenEn, seenZh) => (a.user ? L(seenEn, seenZh) : L(en, zh));
 
 export const noTopics = a => none(a, 'There are no topics yet.', '还没有主题。', 'There are no topics that you have permission to view.', '没有您可以查看的主题。');
 
-export const noReader = a => none(a, 'No consumer group subscribes to this topic.', '没有消费组读取它。', 'No consumer group visible to you subscribes to this topic.', '您可以查看的消费组都不读取它。');
+export const noSubscriber = a => none(a, 'No consumer group subscribes to this topic.', '没有消费组读取它。', 'No consumer group visible to you subscribes to this topic.', '您可以查看的消费组都不读取它。');
 
 routes.waits = () => h('div.page', { 'aria-busy': 'true' }, h('header.head', {}, h('p.sentence.faint', {}, L('Loading …', '正在加载……'))),
   h('div.w12.blank', { 'aria-hidden': 'true' }, Array.from({ length: 8 }, () => h('i'))));
 
 /** Another try may have an answer. */
-const again = shown => { shown.setAttribute('data-again', ''); return shown; };
+const autoRefresh = shown => { shown.setAttribute('data-again', ''); return shown; };
 
-routes.silent = () => again(empty(L('No response', '没有应答'), L('The console server is not responding.', '控制台没有应答。'),
+routes.silent = () => autoRefresh(emptyPage(L('No response', '没有应答'), L('The console server is not responding.', '控制台没有应答。'),
   L('Messaging is not affected. Restart the console at the same address. This page retries every 5 s.', '消息收发不受影响：请在原处重新启动控制台。本页面每 5 秒重试一次。'), ['argosy', 'console']));
 
-routes.unknown = (thing, query, page) => empty(L('Page not found', '不存在'), say('The page {t} does not exist.', '没有 {t} 这个页面。', { t: b(page) }), L('Check the URL.', '地址可能有误。'), ['argosy', 'cluster', 'status']);
+routes.unknown = (resource, query, page) => emptyPage(L('Page not found', '不存在'), say('The page {t} does not exist.', '没有 {t} 这个页面。', { t: b(page) }), L('Check the URL.', '地址可能有误。'), ['argosy', 'cluster', 'status']);
 
-const OLD_MILLIS = 30000;
+const STALE_MILLIS = 30000;
 
 const banner = (title, text) => h('aside.banner', { role: 'alert' }, shape('wrong'), h('div', {}, h('b', {}, title), h('p', {}, text)));
 
@@ -55,7 +55,7 @@ const warnings = a => {
     // Pages that list troubles have it there.
     !a.troubles && noLeader(a),
     a.problem ? banner(say('These values are from {at}. The last refresh failed:', '以下数据截至 {at}，之后未能更新：', { at }), quoted(a.problem))
-      : a.now - a.at > OLD_MILLIS && banner(say('These values are from {at}.', '以下数据截至 {at}。', { at }), L('The cluster is responding slowly. A machine may be down.', '集群应答缓慢：可能有机器停机。')),
+      : a.now - a.at > STALE_MILLIS && banner(say('These values are from {at}.', '以下数据截至 {at}。', { at }), L('The cluster is responding slowly. A machine may be down.', '集群应答缓慢：可能有机器停机。')),
     a.lacks && banner(L('Part of the cluster is not responding, so its data is missing from this page:', '集群有一部分没有应答，这里缺少它的数据：'), quoted(a.lacks)),
   ];
 };
@@ -64,15 +64,15 @@ const warnings = a => {
  * Asks, and shows what came; or says why nothing came.
  * missing: instead, if there is no such thing; form: stays if the question is refused, so that it can be put right
  */
-export async function page(path, query, title, says, inside, missing, form) {
-  const answer = await ask(path, query);
-  mark(answer);
-  if (!answer.at && !answer.problem) return routes.waits();
-  if (answer.missing && missing) return missing(answer);
-  if (answer.refused) return h('div.page', {}, head({ title, sentence: L('The request was rejected.', '请求被拒绝。'), more: quoted(answer.failed), says }), form?.(answer));
-  if (!answer.at || answer.failed) {
-    return again(h('div.page', {}, answer.at > 0 && (answer.down ? banner(noBroker(answer), L('This page retries every 5 s.', '本页面每 5 秒重试一次。')) : noLeader(answer)),
-      head({ title, sentence: L('The cluster did not respond to this request.', '集群没有回答这个请求。'), more: quoted(answer.failed || answer.problem), says })));
+export async function page(path, query, title, cli, inside, missing, form) {
+  const response = await get(path, query);
+  updateNavigation(response);
+  if (!response.at && !response.problem) return routes.waits();
+  if (response.missing && missing) return missing(response);
+  if (response.refused) return h('div.page', {}, pageHeader({ title, sentence: L('The request was rejected.', '请求被拒绝。'), more: quoted(response.failed), cli }), form?.(response));
+  if (!response.at || response.failed) {
+    return autoRefresh(h('div.page', {}, response.at > 0 && (response.down ? banner(noBroker(response), L('This page retries every 5 s.', '本页面每 5 秒重试一次。')) : noLeader(response)),
+      pageHeader({ title, sentence: L('The cluster did not respond to this request.', '集群没有回答这个请求。'), more: quoted(response.failed || response.problem), cli })));
   }
-  return h('div.page', {}, warnings(answer), inside(answer));
+  return h('div.page', {}, warnings(response), inside(response));
 }

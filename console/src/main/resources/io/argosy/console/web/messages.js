@@ -1,12 +1,12 @@
 // Single messages: found by topic, key, time and condition; and the whole life of one.
 
 import { chart } from './charts.js';
-import { actButton } from './dialog.js';
+import { L, b, breakable, clock, h, localizeTimes, n, name, one, option, parseLocalTime, positional, quoted, s, say, state, table } from './components.js';
+import { actionButton } from './dialog.js';
 import { formatJson } from './json.js';
-import { empty, head, noReader, noTopics, none, page, part, routes } from './layout.js';
+import { emptyPage, noSubscriber, noTopics, none, page, pageHeader, routes, section } from './layout.js';
 import { link } from './navigation.js';
-import { failure, produce, redriveOne, why } from './pages.js';
-import { L, b, breaks, clock, clocks, h, instant, last, n, name, one, option, quoted, s, say, state, table } from './parts.js';
+import { failure, produce, reasonText, redriveOne } from './pages.js';
 
 /** A live tail searches only this far back, so that a filter with few matches does not scan the whole log at each refresh. */
 const LIVE_MINUTES = 5;
@@ -17,17 +17,17 @@ function search(query) {
   return new URLSearchParams(live ? { ...rest, from: `${LIVE_MINUTES}m` } : { ...(until && { to: until }), ...rest });
 }
 
-const words = shown => {
+const cliArgs = shown => {
   const query = search(shown);
   const topic = query.get('topic') || '', key = query.get('key') || '', from = query.get('from') || '', where = query.get('where') || '', to = query.get('to') || '';
-  return ['argosy', 'message', key ? 'query' : 'list', ...(key ? option('--key', key) : []), ...(from ? option('--from', from) : []), ...(to ? option('--to', to) : []), ...(where && !key ? option('--where', where) : []), ...(topic ? last(topic) : [])];
+  return ['argosy', 'message', key ? 'query' : 'list', ...(key ? option('--key', key) : []), ...(from ? option('--from', from) : []), ...(to ? option('--to', to) : []), ...(where && !key ? option('--where', where) : []), ...(topic ? positional(topic) : [])];
 };
 
-function tools(query, topic) {
+function searchForm(query, topic) {
   const field = (key, label, value, hint) => h('label.field', {}, h('span', {}, label), h('input', { type: 'text', name: key, value, placeholder: hint, spellcheck: 'false', autocomplete: 'off' }));
   return h('form.tools.w12', { 'data-key': 'messages' + query + L('en', 'zh'), onsubmit: event => {
     event.preventDefault();
-    const values = Object.fromEntries([...new FormData(event.target)].map(([key, value]) => [key, key === 'from' || key === 'until' ? instant(value.trim()) : value.trim()]).filter(([, value]) => value));
+    const values = Object.fromEntries([...new FormData(event.target)].map(([key, value]) => [key, key === 'from' || key === 'until' ? parseLocalTime(value.trim()) : value.trim()]).filter(([, value]) => value));
     location.hash = values.id ? link('messages', values.id) : link('messages', '', values);
   } },
     field('topic', L('Topic', '主题'), topic, L('optional with a key', '按键查找时可留空')), field('key', L('Message key', '消息键'), query.get('key') || ''), field('from', L('From time', '开始时间'), query.get('from') || '', '1h'),
@@ -35,15 +35,15 @@ function tools(query, topic) {
     field('where', L('SQL filter on properties', '属性的 SQL 过滤条件'), query.get('where') || '', "region = 'eu'"), field('id', L('Or message ID', '或消息 ID'), ''), h('button', {}, L('Search', '查找')));
 }
 
-const place = m => (m.due ? L(`scheduled for ${clock(Date.parse(m.due), true)}`, `${clock(Date.parse(m.due), true)} 投递`) : m.parked ? L('transaction parked', '事务待决定') : m.waits ? L('open transaction', '事务未结束') : `${m.queueId}/${m.queueOffset}`);
+const position = m => (m.due ? L(`scheduled for ${clock(Date.parse(m.due), true)}`, `${clock(Date.parse(m.due), true)} 投递`) : m.parked ? L('transaction parked', '事务待决定') : m.waits ? L('open transaction', '事务未结束') : `${m.queueId}/${m.queueOffset}`);
 
 const hidden = m => L(`not shown: requires permission to ${m.lacks}`, `未显示：缺少权限 ${m.lacks}`);
 
 const body = m => (m.lacks ? hidden(m) : m.body === undefined ? L('binary', '非文本') : m.body.slice(0, 300));
 
 /** The busiest topic may be another one the next time: the address keeps the one that is shown. */
-function stay(asked) {
-  if (/^#\/messages(\?|$)/.test(location.hash)) history.replaceState(null, '', link('messages', '', asked));
+function pinTopic(effectiveQuery) {
+  if (/^#\/messages(\?|$)/.test(location.hash)) history.replaceState(null, '', link('messages', '', effectiveQuery));
 }
 
 const changed = (query, changes) => link('messages', '', Object.fromEntries(Object.entries({ ...Object.fromEntries(query), ...changes }).filter(([, value]) => value)));
@@ -55,69 +55,69 @@ const liveNote = () => h('span', { 'data-live': true }, L(`Shows the newest mess
 
 const pager = (a, query) => !query.get('live') && (a.older || query.get('to')) && h('div.pager.w12', {}, query.get('to') && h('a', { href: changed(query, { to: '', skip: '' }) }, L('Newest', '最新')), a.older && h('a', { href: changed(query, a.older) }, L('Older', '更早的')));
 
-const notAll = () => L('The search did not cover the whole log. Narrow the time range.', '尚未查找全部日志：请指定时间以缩小范围。');
+const partialSearchNote = () => L('The search did not cover the whole log. Narrow the time range.', '尚未查找全部日志：请指定时间以缩小范围。');
 
-routes.messages = (thing, query) => (thing ? lifePage(thing) : page('messages', search(query), L('Messages', '消息'), words(query), a => {
+routes.messages = (resource, query) => (resource ? historyPage(resource) : page('messages', search(query), L('Messages', '消息'), cliArgs(query), a => {
   const topic = a.topic, key = query.get('key'), live = query.get('live'), list = a.messages || [];
-  if (!topic && key) return everywhere(a, query);
-  if (!topic) return [head({ title: L('Messages', '消息'), sentence: noTopics(a) })];
-  const asked = new URLSearchParams(query);
-  asked.set('topic', topic);
-  if (!query.get('topic')) stay(asked);
+  if (!topic && key) return keySearchPage(a, query);
+  if (!topic) return [pageHeader({ title: L('Messages', '消息'), sentence: noTopics(a) })];
+  const effectiveQuery = new URLSearchParams(query);
+  effectiveQuery.set('topic', topic);
+  if (!query.get('topic')) pinTopic(effectiveQuery);
   return [
-    head({
-      title: L('Messages', '消息'), says: words(asked), acts: [liveToggle(asked), actButton(L('Send a message', '发送消息'), () => produce(topic, a.type === 'fifo'))],
+    pageHeader({
+      title: L('Messages', '消息'), cli: cliArgs(effectiveQuery), acts: [liveToggle(effectiveQuery), actionButton(L('Send a message', '发送消息'), () => produce(topic, a.type === 'fifo'))],
       sentence: live ? say('Live tail of {t}.', '正在实时跟踪 {t}。', { t: b(topic) }) : key ? (list.length && (a.older || query.get('to')) ? say('Messages of {t} with the key {k}.', '{t} 中键为 {k} 的消息。', { t: topic, k: b(h('bdi', {}, key)) }) : list.length ? say('{n} {m} of {t} {have} the key {k}.', '{t} 中有 {n} 条消息的键为 {k}。', { n: b(n(list.length)), m: one(list.length, 'message', 'messages'), have: one(list.length, 'has', 'have'), t: topic, k: b(h('bdi', {}, key)) }) : say('No message of {t} has the key {k}.', '{t} 中没有键为 {k} 的消息。', { t: topic, k: b(h('bdi', {}, key)) }))
         : list.length ? (search(query).get('to') ? say('Messages of {t} in this time range.', '{t} 在此时间范围内的消息。', { t: b(topic) }) : say('Newest messages of {t}.', '{t} 的最新消息。', { t: b(topic) })) : say('{t} has no matching messages.', '{t} 中没有符合条件的消息。', { t: b(topic) }),
-      more: live ? liveNote() : a.whole ? key && h('a', { href: changed(asked, { topic: '', to: '', skip: '' }) }, L('Search all topics', '在所有主题中查找')) : notAll(),
+      more: live ? liveNote() : a.whole ? key && h('a', { href: changed(effectiveQuery, { topic: '', to: '', skip: '' }) }, L('Search all topics', '在所有主题中查找')) : partialSearchNote(),
     }),
-    tools(asked, topic),
+    searchForm(effectiveQuery, topic),
     list.length > 0 && h('div.w12', {}, table([{ en: 'Key', zh: '键', wide: true }, { en: 'Stored', zh: '写入时间', num: true }, { en: 'Queue/offset', zh: '队列/位点', num: true, less: true }, { en: 'Tag', zh: '标签', less: true }, { en: 'Body', zh: '内容', long: true }],
-      list.map(m => [name(m.keys[0] || m.messageId, link('messages', m.messageId)), clock(Date.parse(m.storedAt), true), place(m), m.tag || '–', h('code.body', { dir: 'auto' }, body(m))]), L('Messages', '消息'))),
-    pager(a, asked),
+      list.map(m => [name(m.keys[0] || m.messageId, link('messages', m.messageId)), clock(Date.parse(m.storedAt), true), position(m), m.tag || '–', h('code.body', { dir: 'auto' }, body(m))]), L('Messages', '消息'))),
+    pager(a, effectiveQuery),
   ];
-}, null, a => tools(query, a.topic)));
+}, null, a => searchForm(query, a.topic)));
 
 // ---------------------------------------------------------------- a key in all topics
 
 const GROUPS_SHOWN = 4;
 
 /** What needs somebody comes first. */
-const worst = o => ['DEAD_LETTER', 'COMES_AGAIN', 'IN_WORK', 'UNREAD', 'DONE', o.state].indexOf(o.state);
+const severityRank = o => ['DEAD_LETTER', 'COMES_AGAIN', 'IN_WORK', 'UNREAD', 'DONE', o.state].indexOf(o.state);
 
-const isLetter = m => m.topic.startsWith('%DLQ%');
+const isDeadLetter = m => m.topic.startsWith('%DLQ%');
 
-const decide = () => h('a', { href: link('transactions') }, L('Commit or roll back', '去提交或回滚'));
+const resolveLink = () => h('a', { href: link('transactions') }, L('Commit or roll back', '去提交或回滚'));
 
-function became(a, m) {
-  if (m.parked) return h('div.became', {}, state('late', place(m)), decide());
-  if (m.waits) return state('rest', place(m));
-  if (isLetter(m)) return [state('wrong', L('dead-lettered', '死信')), failure(m.properties.DLQ_FAILURE)];
+function messageStatus(a, m) {
+  if (m.parked) return h('div.became', {}, state('late', position(m)), resolveLink());
+  if (m.waits) return state('rest', position(m));
+  if (isDeadLetter(m)) return [state('wrong', L('dead-lettered', '死信')), failure(m.properties.DLQ_FAILURE)];
   if (!m.outcomes) return state('none', L('unknown', '未知'));
   if (!m.outcomes.length) return state('none', none(a, 'no consumer groups', '没有消费组读取', 'no consumer groups visible to you', '您可以查看的消费组都未读取'));
   // A line that says "and 1 more" has room for that one.
-  const all = [...m.outcomes].sort((x, y) => worst(x) - worst(y)), rest = all.length > GROUPS_SHOWN + 1 ? all.length - GROUPS_SHOWN : 0;
+  const all = [...m.outcomes].sort((x, y) => severityRank(x) - severityRank(y)), rest = all.length > GROUPS_SHOWN + 1 ? all.length - GROUPS_SHOWN : 0;
   return [all.slice(0, all.length - rest).map(o => h('div', {}, h('div.became', {}, name(o.name, link('groups', o.name)), outcome(o)), failure(o.failure))),
     rest > 0 && h('a.small', { href: link('messages', m.messageId) }, L(`and ${rest} more`, `另有 ${rest} 个`))];
 }
 
-function everywhere(a, query) {
+function keySearchPage(a, query) {
   const list = a.messages, key = query.get('key'), k = b(h('bdi', {}, key)), topics = new Set(list.map(m => m.topic)).size;
-  const dead = list.filter(m => isLetter(m) || m.outcomes?.some(o => o.state === 'DEAD_LETTER')).length, parked = list.filter(m => m.parked).length;
+  const dead = list.filter(m => isDeadLetter(m) || m.outcomes?.some(o => o.state === 'DEAD_LETTER')).length, parked = list.filter(m => m.parked).length;
   const where = L(a.user ? 'that you can read' : 'in the cluster', a.user ? '您可以读取的' : '集群的');
   return [
-    head({
-      title: L('Messages', '消息'), says: words(query),
+    pageHeader({
+      title: L('Messages', '消息'), cli: cliArgs(query),
       sentence: !list.length ? (a.whole ? say('No message has the key {k}.', '没有键为 {k} 的消息。', { k }) : say('No message with the key {k} was found.', '未找到键为 {k} 的消息。', { k }))
         : a.older || query.get('to') ? say('Messages with the key {k}.', '键为 {k} 的消息。', { k })
           : [say('{n} {m} in {t} {topics} {have} the key {k}.', '{t} 个主题中有 {n} 条消息的键为 {k}。', { n: b(n(list.length)), m: one(list.length, 'message', 'messages'), t: n(topics), topics: one(topics, 'topic', 'topics'), have: one(list.length, 'has', 'have'), k }),
             dead > 0 && say(' {n} {are}.', '其中 {n} 条是死信。', { n: b(n(dead)), are: one(dead, 'was dead-lettered', 'were dead-lettered') }),
             parked > 0 && say(' {n} {wait} your decision.', '有 {n} 条等待你来决定。', { n: b(n(parked)), wait: one(parked, 'needs', 'need') })],
-      more: a.whole ? L(`All topics ${where} were searched for an exact match.`, `已按完整的键查找${where}所有主题。`) : notAll(),
+      more: a.whole ? L(`All topics ${where} were searched for an exact match.`, `已按完整的键查找${where}所有主题。`) : partialSearchNote(),
     }),
-    tools(query, ''),
+    searchForm(query, ''),
     list.length > 0 && h('div.w12', {}, table([{ en: 'Key', zh: '键', wide: true }, { en: 'Topic', zh: '主题', wide: true }, { en: 'Stored', zh: '写入时间', num: true }, { en: 'Tag', zh: '标签', less: true }, { en: 'Status by consumer group', zh: '各消费组的状态', long: true }],
-      list.map(m => [name(key, link('messages', m.messageId)), name(m.topic, link('topics', m.topic)), clock(Date.parse(m.storedAt), true), m.tag || '–', became(a, m)]), L('Messages', '消息'))),
+      list.map(m => [name(key, link('messages', m.messageId)), name(m.topic, link('topics', m.topic)), clock(Date.parse(m.storedAt), true), m.tag || '–', messageStatus(a, m)]), L('Messages', '消息'))),
     pager(a, query),
   ];
 }
@@ -126,31 +126,31 @@ function everywhere(a, query) {
 
 /** What happened, by the words of the command; `text` has them in English. */
 const chinese = {
-  STORED: e => `写入 ${e.topic}${at(e)}${safe(e)}`, SENT_AGAIN: () => '客户端重复发送，只保存一次', WAITS_FOR_TIME: e => `等待投递，时间 ${clock(Date.parse(e.until), true)}${safe(e)}`, WAITS_FOR_COMMIT: e => `等待事务结束${safe(e)}`,
+  STORED: e => `写入 ${e.topic}${at(e)}${replicatedText(e)}`, SENT_AGAIN: () => '客户端重复发送，只保存一次', WAITS_FOR_TIME: e => `等待投递，时间 ${clock(Date.parse(e.until), true)}${replicatedText(e)}`, WAITS_FOR_COMMIT: e => `等待事务结束${replicatedText(e)}`,
   CAME_DUE: e => `到期，写入 ${e.topic}${at(e)}`, COMMITTED: e => `事务已提交，写入 ${e.topic}${at(e)}`, WITHDRAWN: () => '已撤回或事务已回滚，不会投递',
   TAKEN: e => `${e.group}：由 ${e.client} 取走，第 ${e.attempt} 次，到 ${clock(Date.parse(e.until), true)} 为止`, EXTENDED: e => `${e.group}：${e.client} 延长到 ${clock(Date.parse(e.until), true)}`, 
   RETURNED: e => `${e.group}：${e.failure ? '失败' : '失败或放回'}，${e.last ? '不再投递' : e.until ? `${clock(Date.parse(e.until), true)} 起再次投递` : '将再次投递'}`,
-  ACKNOWLEDGED: e => `${e.group}：已完成`, DEAD_LETTER: e => `${e.group}：成为死信${e.reason ? `，${why(e.reason)}` : ''}`, SENT_BACK: e => `${e.group}：从死信重新投递 ${e.to.topic}${at(e.to)}`, WENT_BACK: e => `${e.group}：位点回退，再次投递`, PASSED_OVER: e => `${e.group}：已跳过`,
+  ACKNOWLEDGED: e => `${e.group}：已完成`, DEAD_LETTER: e => `${e.group}：成为死信${e.reason ? `，${reasonText(e.reason)}` : ''}`, SENT_BACK: e => `${e.group}：从死信重新投递 ${e.to.topic}${at(e.to)}`, WENT_BACK: e => `${e.group}：位点回退，再次投递`, PASSED_OVER: e => `${e.group}：已跳过`,
 };
-const safe = e => (e.majorityBy ? `；多数副本在 ${clock(Date.parse(e.majorityBy), true)} 前已写入` : '；多数副本已写入');
+const replicatedText = e => (e.majorityBy ? `；多数副本在 ${clock(Date.parse(e.majorityBy), true)} 前已写入` : '；多数副本已写入');
 const at = e => (e.queueOffset === undefined ? '' : `（队列 ${e.queueId}，位点 ${e.queueOffset}）`);
 
-const again = () => L('will be redelivered', '将再次收到');
+const redeliveryText = () => L('will be redelivered', '将再次收到');
 
 const outcomes = {
-  UNREAD: g => state('none', g.again ? again() : L('not read yet', '尚未读取')), IN_WORK: () => state('well', L('in flight', '处理中')), COMES_AGAIN: g => state(g.last ? 'wrong' : 'late', g.attempts ? L(`failed ${times(g.attempts)}`, `失败 ${g.attempts} 次`) : L('will be redelivered', '将再次投递')),
+  UNREAD: g => state('none', g.again ? redeliveryText() : L('not read yet', '尚未读取')), IN_WORK: () => state('well', L('in flight', '处理中')), COMES_AGAIN: g => state(g.last ? 'wrong' : 'late', g.attempts ? L(`failed ${times(g.attempts)}`, `失败 ${g.attempts} 次`) : L('will be redelivered', '将再次投递')),
   DONE: () => state('well', L('acknowledged', '已确认')), UNWANTED: () => state('none', L('filtered out', '被过滤')), PASSED_OVER: () => state('none', L('skipped', '被跳过')), DEAD_LETTER: g => state('wrong', g.deadLetters > 1 ? L(`dead-lettered ${times(g.deadLetters)}`, `死信，${g.deadLetters} 次`) : L('dead-lettered', '死信')),
 };
 const times = count => `${count} ${one(count, 'time', 'times')}`;
 
 /** How one consumer group stands to a message, however often that was sent back to it. */
 const outcome = g => [outcomes[g.state]?.(g) ?? state('none', g.state), [
-  g.again && g.state !== 'UNREAD' && again(), g.wasDone && L('previously acknowledged', '此前已确认'),
+  g.again && g.state !== 'UNREAD' && redeliveryText(), g.wasDone && L('previously acknowledged', '此前已确认'),
   g.deadLetters > 0 && g.state !== 'DEAD_LETTER' && L(`previously dead-lettered ${times(g.deadLetters)}`, `曾 ${g.deadLetters} 次成为死信`),
 ].map(besides => besides && h('span.small', {}, besides))];
 
 /** Of a message that has no place in a queue, so that no group can read it. */
-const outside = {
+const unqueuedTexts = {
   WAITS_FOR_TIME: () => L('This message is scheduled for later delivery.', '正在等待投递。'), WAITS_FOR_COMMIT: () => L('This message is waiting for its transaction to commit.', '正在等待事务结束。'),
   WITHDRAWN: () => L('This message will not be delivered.', '不会投递给任何消费者。'),
 };
@@ -168,7 +168,7 @@ function attempts(group, events, from, to) {
 }
 
 /** The command ends its sentence with the failure. Here that has a line of its own, unless it is the same as the group's last one. */
-const said = e => (e.failure ? e.text.replace(` (${e.failure})`, '') : e.text);
+const eventText = e => (e.failure ? e.text.replace(` (${e.failure})`, '') : e.text);
 const newFailure = (e, events) => events.slice(0, events.indexOf(e)).findLast(x => x.group === e.group && x.failure)?.failure !== e.failure && failure(e.failure);
 
 function fullBody(m) {
@@ -177,23 +177,23 @@ function fullBody(m) {
     formatted !== null && formatted !== text && h('details.raw', {}, h('summary', {}, L('Raw body', '原始内容')), h('pre.message', { dir: 'auto' }, text))];
 }
 
-const lifePage = id => page('messages/' + encodeURIComponent(id), null, id, ['argosy', 'message', 'explain', ...last(id)], a => {
+const historyPage = id => page('messages/' + encodeURIComponent(id), null, id, ['argosy', 'message', 'explain', ...positional(id)], a => {
   const m = a.life, events = m.events, groups = m.outcomes;
   const from = Date.parse(events[0]?.at ?? m.bornAt), to = Math.max(...events.map(e => Date.parse(e.at)), from + 1);
   const open = groups.filter(g => ['UNREAD', 'IN_WORK', 'COMES_AGAIN'].includes(g.state)), dead = new Set(groups.filter(g => g.state === 'DEAD_LETTER').map(g => g.name));
   const pairs = [[L('Topic', '主题'), h('a', { href: link('topics', events[0]?.topic || '') }, events[0]?.topic)], m.keys.length > 0 && [L('Keys', '键'), m.keys.join(', ')], m.tag && [L('Tag', '标签'), m.tag], m.messageGroup && [L('Message group', '消息组'), m.messageGroup],
     [L('Sent', '发送'), `${clock(Date.parse(m.bornAt), true)}, ${m.bornHost}`], m.traceParent && [L('Trace', '链路'), h('code', {}, m.traceParent)], ...Object.entries(m.properties), ['ID', h('code', {}, m.messageId)]].filter(Boolean);
   return [
-    head({
-      up: ['messages', L('Messages', '消息')], title: m.keys[0] || m.messageId, says: ['argosy', 'message', 'explain', ...last(id)],
+    pageHeader({
+      up: ['messages', L('Messages', '消息')], title: m.keys[0] || m.messageId, cli: ['argosy', 'message', 'explain', ...positional(id)],
       sentence: m.parked ? L('The transaction of this message is parked and needs your decision.', '它的事务没有结束，等待你来决定。') : dead.size ? say('Moved to the dead-letter queue of {g}.', '已移入 {g} 的死信队列。', { g: b([...dead].join(', ')) })
         : open.length ? say('{n} consumer {groups} {have} not acknowledged this message yet.', '有 {n} 个消费组尚未完成。', { n: b(n(open.length)), groups: one(open.length, 'group', 'groups'), have: one(open.length, 'has', 'have') })
-          : groups.length ? none(a, 'All consumer groups have finished with this message.', '所有消费组都已处理。', 'All consumer groups visible to you have finished with this message.', '您可以查看的消费组都已处理。') : (outside[events.at(-1)?.what] || noReader)(a),
-      more: m.parked ? decide() : !m.whole && L('The search did not cover the whole log, so events may be missing.', '未能查找全部日志，可能缺少部分步骤。'),
+          : groups.length ? none(a, 'All consumer groups have finished with this message.', '所有消费组都已处理。', 'All consumer groups visible to you have finished with this message.', '您可以查看的消费组都已处理。') : (unqueuedTexts[events.at(-1)?.what] || noSubscriber)(a),
+      more: m.parked ? resolveLink() : !m.whole && L('The search did not cover the whole log, so events may be missing.', '未能查找全部日志，可能缺少部分步骤。'),
     }),
-    part(L('Delivery history', '投递历史'), 7, h('ol.steps', {}, events.map(e => h('li', {}, h('time', {}, clock(Date.parse(e.at), true)), h('span', {}, breaks(L(clocks(said(e), e.until, e.majorityBy), chinese[e.what]?.(e) || said(e))), newFailure(e, events)))))),
-    part(L('Message', '消息内容'), 5, fullBody(m), h('dl.pairs', {}, pairs.map(([key, value]) => [h('dt', {}, key), h('dd', {}, value)]))),
-    groups.length > 0 && part(L('Status by consumer group', '各消费组的状态'), 12, h('ul.lives', {}, groups.map(g => h('li', {}, h('div.who', {}, name(g.name, link('groups', g.name))), h('div.what', {}, h('div.became', {}, outcome(g), g.topic !== events[0]?.topic && name(g.topic),
-      g.state === 'DEAD_LETTER' && actButton(L('Redrive …', '重新投递……'), () => redriveOne(g.name, g.topic, m))), failure(g.failure)), attempts(g.name, events, from, to))))),
+    section(L('Delivery history', '投递历史'), 7, h('ol.steps', {}, events.map(e => h('li', {}, h('time', {}, clock(Date.parse(e.at), true)), h('span', {}, breakable(L(localizeTimes(eventText(e), e.until, e.majorityBy), chinese[e.what]?.(e) || eventText(e))), newFailure(e, events)))))),
+    section(L('Message', '消息内容'), 5, fullBody(m), h('dl.pairs', {}, pairs.map(([key, value]) => [h('dt', {}, key), h('dd', {}, value)]))),
+    groups.length > 0 && section(L('Status by consumer group', '各消费组的状态'), 12, h('ul.lives', {}, groups.map(g => h('li', {}, h('div.who', {}, name(g.name, link('groups', g.name))), h('div.what', {}, h('div.became', {}, outcome(g), g.topic !== events[0]?.topic && name(g.topic),
+      g.state === 'DEAD_LETTER' && actionButton(L('Redrive …', '重新投递……'), () => redriveOne(g.name, g.topic, m))), failure(g.failure)), attempts(g.name, events, from, to))))),
   ];
-}, a => empty(L('Messages', '消息'), a.user ? L('This message cannot be shown.', '无法显示这条消息。') : L('No message has this ID.', '没有这个 id 的消息。'), a.user ? quoted(a.failed) : L('The message was never stored in this cluster, or it has been deleted.', '它从未写入，或已被删除。'), ['argosy', 'message', 'get', ...last(id)], ['messages', L('Messages', '消息')]));
+}, a => emptyPage(L('Messages', '消息'), a.user ? L('This message cannot be shown.', '无法显示这条消息。') : L('No message has this ID.', '没有这个 id 的消息。'), a.user ? quoted(a.failed) : L('The message was never stored in this cluster, or it has been deleted.', '它从未写入，或已被删除。'), ['argosy', 'message', 'get', ...positional(id)], ['messages', L('Messages', '消息')]));

@@ -1,14 +1,14 @@
 // URLs of pages (#/groups/billing?hours=24) and the navigation menu, with its health badges and the logged-in user.
 
-import { leave } from './door.js';
-import { L, h, name, shape } from './parts.js';
+import { L, h, name, shape } from './components.js';
+import { logOut } from './session.js';
 
-const places = [
+const menuItems = [
   ['', 'Overview', '概览'], ['topics', 'Topics', '主题'], ['groups', 'Consumer groups', '消费组'], ['messages', 'Messages', '消息'], ['dead', 'Dead letters', '死信'],
   ['timers', 'Delayed', '延时消息'], ['transactions', 'Transactions', '事务'], ['cluster', 'Cluster', '集群'], ['clients', 'Clients', '客户端'],
 ];
 
-export function where() {
+export function currentRoute() {
   const [at, query] = (location.hash.replace(/^#\/?/, '') || '').split('?');
   const parts = at.split('/').map(part => { try { return decodeURIComponent(part); } catch { return part; } });
   return { page: parts[0], thing: parts.slice(1).join('/'), query: new URLSearchParams(query) };
@@ -16,29 +16,29 @@ export function where() {
 
 export const link = (page, thing, query) => `#/${page}${thing ? '/' + encodeURIComponent(thing) : ''}${query ? '?' + new URLSearchParams(query) : ''}`;
 
-const marks = {};
+const badges = {};
 let user = '';
 
 /** Who has logged in, if the cluster has access control. */
-export const guest = () => user && [h('span', {}, name(user)), h('button.quiet', { type: 'button', onclick: leave }, L('Log out', '退出'))];
+export const userPanel = () => user && [h('span', {}, name(user)), h('button.quiet', { type: 'button', onclick: logOut }, L('Log out', '退出'))];
 
 const count = mark => mark && h('span.count.' + mark.kind, { 'aria-label': L(`Health issues: ${mark.count}`, `${mark.count} 项需要查看`) }, shape(mark.kind), String(mark.count));
 
 /** Where the pages are behind a button, that has the marks of all. */
-export function menuWords() {
-  const all = Object.values(marks), kind = all.some(each => each.kind === 'wrong') ? 'wrong' : 'late';
+export function menuLabel() {
+  const all = Object.values(badges), kind = all.some(each => each.kind === 'wrong') ? 'wrong' : 'late';
   return h('span', {}, L('Menu', '菜单'), count(all.length > 0 && { kind, count: all.reduce((sum, each) => sum + each.count, 0) }));
 }
 
-export const navList = page => h('ul', {}, places.map(([key, en, zh]) => h('li', {}, h('a', { href: link(key), 'aria-current': key === page ? 'page' : null }, h('span', {}, L(en, zh)), count(marks[key])))));
+export const navList = page => h('ul', {}, menuItems.map(([key, en, zh]) => h('li', {}, h('a', { href: link(key), 'aria-current': key === page ? 'page' : null }, h('span', {}, L(en, zh)), count(badges[key])))));
 
 /** For the pages: how many things need somebody, by page. */
-export function mark(answer) {
-  if (user !== (answer.user || '')) {
-    user = answer.user || '';
-    document.getElementById('guest')?.replaceChildren(...[guest()].flat().filter(Boolean));
+export function updateNavigation(response) {
+  if (user !== (response.user || '')) {
+    user = response.user || '';
+    document.getElementById('guest')?.replaceChildren(...[userPanel()].flat().filter(Boolean));
   }
-  if (!answer.marks) return;
-  Object.keys(marks).forEach(key => delete marks[key]);
-  Object.assign(marks, answer.marks);
+  if (!response.marks) return;
+  Object.keys(badges).forEach(key => delete badges[key]);
+  Object.assign(badges, response.marks);
 }

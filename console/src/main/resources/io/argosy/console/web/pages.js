@@ -1,12 +1,12 @@
 // The pages. Each begins with how things are, in a sentence; then the command that says the same; then figures.
 
-import { ask } from './api.js';
-import { bar, byHour, histogram, lagChart, sparks } from './charts.js';
-import { actButton } from './dialog.js';
-import { figures, head, noBroker, noReader, noTopics, none, page, part, routes } from './layout.js';
+import { get } from './api.js';
+import { bar, byHour, histogram, lagChart, sparklines } from './charts.js';
+import { L, b, big, breakable, clock, command, duration, gigabytes, h, n, name, now, one, option, positional, quoted, rate, say, shape, state, table } from './components.js';
+import { actionButton } from './dialog.js';
+import { figures, noBroker, noSubscriber, noTopics, none, page, pageHeader, routes, section } from './layout.js';
 import { link } from './navigation.js';
-import { L, b, big, breaks, clock, command, gigabytes, h, last, n, name, now, one, option, quoted, rate, say, shape, span, state, table } from './parts.js';
-import { issueTexts, issueTitle, level, place } from './troubles.js';
+import { issueLink, issueShape, issueTexts, issueTitle } from './troubles.js';
 
 // ---------------------------------------------------------------- consumer groups: their state in words
 
@@ -19,33 +19,33 @@ const states = {
   ALL_FAIL: () => state('wrong', L('all failing', '全部失败')), FAILING: () => state('late', L('some failing', '有消息失败')), ABSENT_FILTER: () => state('late', L('unused filter', '过滤条件无人使用')),
 };
 
-const goneAt = g => (g.state === 'SHRINKS' ? (g.etaSeconds < 864e4 ? clock(now + g.etaSeconds * 1000) : L('in months', '数月后')) : ['GROWS', 'STANDS', 'NO_CONSUMER'].includes(g.state) ? L('never', '不会') : '–');
+const catchUpTime = g => (g.state === 'SHRINKS' ? (g.etaSeconds < 864e4 ? clock(now + g.etaSeconds * 1000) : L('in months', '数月后')) : ['GROWS', 'STANDS', 'NO_CONSUMER'].includes(g.state) ? L('never', '不会') : '–');
 
 const groupColumns = [
   { en: 'Consumer group', zh: '消费组', wide: true }, { en: 'State', zh: '状态' }, { en: 'Lag', zh: '堆积', num: true }, { en: 'Oldest message', zh: '最早的消息', num: true, less: true },
   { en: 'Produced/s', zh: '生产/秒', num: true, less: true }, { en: 'Acked/s', zh: '确认/秒', num: true, less: true }, { en: 'Caught up at', zh: '追平时间', num: true }, { en: 'Consumers', zh: '消费者', num: true, less: true }, { en: 'Dead letters', zh: '死信', num: true, less: true },
 ];
-const groupRow = g => [name(g.name, link('groups', g.name)), states[g.state](), n(g.lag), !g.lagSeconds || g.lagSeconds < 1 ? '–' : span(g.lagSeconds), rate(g.arriving), rate(g.taking), goneAt(g), n(g.clients), g.deadLetters ? h('a', { href: link('dead', g.name) }, n(g.deadLetters)) : '–'];
-const some = (list, places) => places.map(i => list[i]);
+const groupRow = g => [name(g.name, link('groups', g.name)), states[g.state](), n(g.lag), !g.lagSeconds || g.lagSeconds < 1 ? '–' : duration(g.lagSeconds), rate(g.arriving), rate(g.taking), catchUpTime(g), n(g.clients), g.deadLetters ? h('a', { href: link('dead', g.name) }, n(g.deadLetters)) : '–'];
+const pick = (list, places) => places.map(i => list[i]);
 
 // ---------------------------------------------------------------- overview
 
 /** What to do stands on the page that it leads to; for replicas, where no button does it, here as well. */
-function trouble(t) {
-  const [at, thing, button] = place(t), href = link(at, thing), [what, next, said] = issueTexts(t);
-  return h('li.problem', {}, shape(level(t)), h('div', {}, h('h2', {}, h('a', { href }, issueTitle(t))), h('p', {}, breaks(what), at === 'cluster' && [L(' ', ''), next], quoted(said))), h('div.acts', {}, h('a.button', { href }, button)));
+function issueItem(t) {
+  const [at, resource, button] = issueLink(t), href = link(at, resource), [what, next, quotation] = issueTexts(t);
+  return h('li.problem', {}, shape(issueShape(t)), h('div', {}, h('h2', {}, h('a', { href }, issueTitle(t))), h('p', {}, breakable(what), at === 'cluster' && [L(' ', ''), next], quoted(quotation))), h('div.acts', {}, h('a.button', { href }, button)));
 }
 
 routes[''] = () => page('overview', null, L('Overview', '概览'), ['argosy', 'cluster', 'status'], a => {
-  const f = a.figures, count = a.needed, past = sparks(a.busy.map(t => t.past));
+  const f = a.figures, count = a.needed, past = sparklines(a.busy.map(t => t.past));
   const top = [
-    head({
+    pageHeader({
       title: L('Overview', '概览'),
       sentence: a.down ? noBroker(a) : count ? say('{things} {need} attention.', '有{things}需要处理。', { things: b(L(count === 1 ? '1 issue' : `${n(count)} issues`, ` ${n(count)} 个问题`)), need: one(count, 'needs', 'need') })
-        : a.unknown ? wellDone(a) : L('The cluster is healthy.', '集群运行正常。'),
-      says: ['argosy', 'cluster', 'status'],
+        : a.unknown ? groupSummary(a) : L('The cluster is healthy.', '集群运行正常。'),
+      cli: ['argosy', 'cluster', 'status'],
     }),
-    a.troubles.length > 0 && h('ol.problems.w12', {}, a.troubles.map(trouble)),
+    a.troubles.length > 0 && h('ol.problems.w12', {}, a.troubles.map(issueItem)),
     a.more > 0 && h('p.small.w12', {}, L(`${n(a.more)} more similar issues: `, `另有 ${n(a.more)} 件同类的事：`), h('a', { href: link('groups') }, L('consumer groups', '消费组')), L(', ', '、'), h('a', { href: link('dead') }, L('dead letters', '死信'))),
   ];
   return a.down ? top : [
@@ -57,9 +57,9 @@ routes[''] = () => page('overview', null, L('Overview', '概览'), ['argosy', 'c
       [L('Consumer groups', '消费组'), h('a', { href: link('groups') }, n(f.groups))],
       [L('Dead letters', '死信'), f.letters ? h('a', { href: link('dead') }, n(f.letters)) : n(f.letters)],
     ]),
-    a.behind.length > 0 && part(L('Highest lag', '堆积最多'), 7, table(some(groupColumns, [0, 1, 2, 6]), a.behind.map(g => some(groupRow(g), [0, 1, 2, 6])), L('Consumer groups with the highest lag', '落后最多的消费组')),
+    a.behind.length > 0 && section(L('Highest lag', '堆积最多'), 7, table(pick(groupColumns, [0, 1, 2, 6]), a.behind.map(g => pick(groupRow(g), [0, 1, 2, 6])), L('Consumer groups with the highest lag', '落后最多的消费组')),
       h('p.small', {}, h('a', { href: link('groups') }, L(`All ${n(f.groups)} consumer groups`, `全部 ${n(f.groups)} 个消费组`)))),
-    a.busy.length > 0 && part(L('Busiest topics', '最忙的主题'), 5, table([{ en: 'Topic', zh: '主题', wide: true }, { en: 'Produced/s', zh: '生产/秒', num: true }, past], a.busy.map(t => [name(t.name, link('topics', t.name)), rate(t.rate), past.draw(t.past)]), L('Busiest topics', '最忙的主题')),
+    a.busy.length > 0 && section(L('Busiest topics', '最忙的主题'), 5, table([{ en: 'Topic', zh: '主题', wide: true }, { en: 'Produced/s', zh: '生产/秒', num: true }, past], a.busy.map(t => [name(t.name, link('topics', t.name)), rate(t.rate), past.draw(t.past)]), L('Busiest topics', '最忙的主题')),
       h('p.small', {}, h('a', { href: link('topics') }, L(`All ${n(f.topics)} topics`, `全部 ${n(f.topics)} 个主题`)))),
     !f.topics && h('p.more.w12', {}, noTopics(a), L(' Sending a message creates its topic:', '发送第一条消息就会创建：'), command('argosy', 'produce', 'orders', '-m', 'first order')),
   ];
@@ -87,72 +87,72 @@ const time = millis => (millis % 864e5 === 0 ? `${millis / 864e5}d` : millis % 3
 export const produce = (topic, inOrder) => ({
   title: say('Send a message to {t}', '向 {t} 发送一条消息', { t: topic }), text: L('Every consumer group of the topic receives the message.', '该主题的所有消费组都会收到。'),
   fields: [{ key: 'body', label: L('Body', '内容'), value: '{"order":1}', long: true }, { key: 'key', label: L('Key', '键'), value: '' }, ...(inOrder ? [{ key: 'group', label: L('Message group (its messages are delivered in order)', '消息组：组内消息按顺序投递'), value: 'order-1' }] : [])],
-  command: v => ['argosy', 'produce', ...(v.key ? option('-k', v.key) : []), ...(v.group ? [`--message-group=${v.group}`] : []), ...option('-m', v.body), ...last(topic)], verb: L('Send', '发送'), done: L('Message sent and replicated to a majority.', '消息已发送，并已复制到多数副本。'),
+  command: v => ['argosy', 'produce', ...(v.key ? option('-k', v.key) : []), ...(v.group ? [`--message-group=${v.group}`] : []), ...option('-m', v.body), ...positional(topic)], verb: L('Send', '发送'), done: L('Message sent and replicated to a majority.', '消息已发送，并已复制到多数副本。'),
 });
 
 const createTopic = () => ({
   title: L('Create a topic', '创建主题'), text: L('The topic accepts messages within a second.', '一秒内即可接收消息。'),
   fields: [{ key: 'name', label: L('Name', '名称'), value: '' }, { key: 'queues', label: L('Queues (can be increased later, but not decreased)', '队列数：以后只能增加'), options: [['4', '4'], ['8', '8'], ['16', '16'], ['64', '64']] },
     { key: 'type', label: L('Ordering', '顺序'), options: [['normal', L('none (fastest)', '无：最快')], ['fifo', L('FIFO per message group', '按消息组有序')]] }],
-  command: v => ['argosy', 'topic', 'create', '--queues', v.queues, ...(v.type === 'fifo' ? ['--type', 'fifo'] : []), ...last(v.name)], verb: L('Create', '创建'), done: L('Created.', '已创建。'),
+  command: v => ['argosy', 'topic', 'create', '--queues', v.queues, ...(v.type === 'fifo' ? ['--type', 'fifo'] : []), ...positional(v.name)], verb: L('Create', '创建'), done: L('Created.', '已创建。'),
 });
 
-const comeIn = value => (value === null || value === undefined ? L('The produce rate has not been measured yet.', '写入速率尚不清楚。') : say('Producers send {rate} messages per second.', '每秒写入 {rate} 条消息。', { rate: b(rate(value)) }));
+const produceRateText = value => (value === null || value === undefined ? L('The produce rate has not been measured yet.', '写入速率尚不清楚。') : say('Producers send {rate} messages per second.', '每秒写入 {rate} 条消息。', { rate: b(rate(value)) }));
 
 /** Of groups of which none is wrong: only what was measured of all. */
-const wellDone = (a, all) => (a.unknown ? say('The lag of {n} consumer {groups} is unknown.', '有 {n} 个消费组的进度未知。', { n: b(n(a.unknown)), groups: one(a.unknown, 'group', 'groups') })
+const groupSummary = (a, all) => (a.unknown ? say('The lag of {n} consumer {groups} is unknown.', '有 {n} 个消费组的进度未知。', { n: b(n(a.unknown)), groups: one(a.unknown, 'group', 'groups') })
   : a.late ? say('{n} consumer {groups} {are} lagging.', '有 {n} 个消费组落后。', { n: b(n(a.late)), groups: one(a.late, 'group', 'groups'), are: one(a.late, 'is', 'are') })
     : a.paused ? say('{n} consumer {groups} {are} paused.', '有 {n} 个消费组已暂停。', { n: b(n(a.paused)), groups: one(a.paused, 'group', 'groups'), are: one(a.paused, 'is', 'are') }) : all);
 
-routes.topics = (thing, query) => (thing ? topicPage(thing) : page('topics', query, L('Topics', '主题'), ['argosy', 'topic', 'list'], a => {
-  const list = listing('topics', query, a, L('Filter by name', '名称包含')), past = sparks(a.items.map(t => t.past));
+routes.topics = (resource, query) => (resource ? topicPage(resource) : page('topics', query, L('Topics', '主题'), ['argosy', 'topic', 'list'], a => {
+  const list = listing('topics', query, a, L('Filter by name', '名称包含')), past = sparklines(a.items.map(t => t.past));
   return [
-    head({ title: L('Topics', '主题'), sentence: a.all || query.get('find') ? comeIn(a.rate) : noTopics(a), says: ['argosy', 'topic', 'list'], acts: [toDeleted(), actButton(L('Create a topic', '创建主题'), createTopic)] }),
+    pageHeader({ title: L('Topics', '主题'), sentence: a.all || query.get('find') ? produceRateText(a.rate) : noTopics(a), cli: ['argosy', 'topic', 'list'], acts: [toDeleted(), actionButton(L('Create a topic', '创建主题'), createTopic)] }),
     list.tools([['', L('Busiest', '最忙')], ['stored', L('Largest', '最大')], ['name', L('Name', '名称')]]),
     h('div.w12', {}, table([{ en: 'Topic', zh: '主题', wide: true }, { en: 'Produced/s', zh: '生产/秒', num: true }, past, { en: 'Messages', zh: '消息数', num: true }, { en: 'Retention', zh: '保留', num: true, less: true }, { en: 'Queues', zh: '队列', num: true, less: true }, { en: 'Ordering', zh: '顺序', less: true }, { en: 'Broker group', zh: 'Broker 组', less: true }],
-      a.items.map(t => [name(t.name, link('topics', t.name)), rate(t.rate), past.draw(t.past), n(t.messages), span(t.retentionMillis / 1000), n(t.queues), t.type === 'fifo' ? L('FIFO', '有序') : '–', t.brokerGroups.join(', ')]), L('Topics', '主题'))),
+      a.items.map(t => [name(t.name, link('topics', t.name)), rate(t.rate), past.draw(t.past), n(t.messages), duration(t.retentionMillis / 1000), n(t.queues), t.type === 'fifo' ? L('FIFO', '有序') : '–', t.brokerGroups.join(', ')]), L('Topics', '主题'))),
     list.pager(),
   ];
 }));
 
 /** Only leaders tell which topics a group reads. */
-const noKnownReader = a => (a.moreMayRead ? L('The consumer groups of this topic are unknown.', '哪些消费组在读取尚不清楚。') : noReader(a));
+const noKnownSubscriber = a => (a.moreMayRead ? L('The consumer groups of this topic are unknown.', '哪些消费组在读取尚不清楚。') : noSubscriber(a));
 
-const topicPage = thing => page('topics/' + encodeURIComponent(thing), null, thing, ['argosy', 'topic', 'describe', ...last(thing)], a => {
-  const t = a.topic, f = a.figures, past = f && sparks([f.past]), queues = t.queueList || [], most = Math.max(...queues.map(q => q.messages), 1), all = queues.reduce((sum, q) => sum + q.messages, 0);
+const topicPage = resource => page('topics/' + encodeURIComponent(resource), null, resource, ['argosy', 'topic', 'describe', ...positional(resource)], a => {
+  const t = a.topic, f = a.figures, past = f && sparklines([f.past]), queues = t.queueList || [], most = Math.max(...queues.map(q => q.messages), 1), all = queues.reduce((sum, q) => sum + q.messages, 0);
   return [
-    head({
-      up: ['topics', L('Topics', '主题')], title: thing, says: ['argosy', 'topic', 'describe', ...last(thing)],
-      sentence: [comeIn(f?.rate), L(' ', ''), a.wrong
+    pageHeader({
+      up: ['topics', L('Topics', '主题')], title: resource, cli: ['argosy', 'topic', 'describe', ...positional(resource)],
+      sentence: [produceRateText(f?.rate), L(' ', ''), a.wrong
         ? say('{late} of {all} consumer {groups} {are} falling behind.', '{all} 个消费组中有 {late} 个落后。', { late: b(n(a.wrong)), all: n(a.readerCount), groups: one(a.readerCount, 'group', 'groups'), are: one(a.wrong, 'is', 'are') })
-        : a.readerCount ? wellDone(a, none(a, 'No consumer group is falling behind.', '没有消费组落后。', 'No consumer group visible to you is falling behind.', '您可以查看的消费组都没有落后。')) : noKnownReader(a)],
-      acts: [h('a.button', { href: link('messages', '', { topic: thing }) }, L('Browse messages', '查看消息')), actButton(L('Send a message', '发送消息'), () => produce(thing, t.type === 'fifo')), actButton(L('Change settings', '修改设置'), () => ({
-        title: say('Change the settings of {t}', '修改 {t}', { t: thing }), text: L('Messages older than the retention period are deleted, including existing messages. A shorter period takes effect after one hour.', '超过该时间的消息会被删除，包括已有的消息。缩短的保留时间一小时后才生效。'),
-        fields: [{ key: 'retention', label: L('Retention period', '保留时间'), value: time(t.retentionMillis), options: [...new Set([t.retentionMillis, 2592e5, 6048e5, 2592e6])].sort((x, y) => x - y).map(millis => [time(millis), span(millis / 1000) + (millis === t.retentionMillis ? L(' (current)', '（当前）') : '')]) }],
-        command: v => ['argosy', 'topic', 'alter', '--retention', v.retention, ...last(thing)], verb: L('Save', '修改'), done: L('Settings saved.', '已修改。'),
+        : a.readerCount ? groupSummary(a, none(a, 'No consumer group is falling behind.', '没有消费组落后。', 'No consumer group visible to you is falling behind.', '您可以查看的消费组都没有落后。')) : noKnownSubscriber(a)],
+      acts: [h('a.button', { href: link('messages', '', { topic: resource }) }, L('Browse messages', '查看消息')), actionButton(L('Send a message', '发送消息'), () => produce(resource, t.type === 'fifo')), actionButton(L('Change settings', '修改设置'), () => ({
+        title: say('Change the settings of {t}', '修改 {t}', { t: resource }), text: L('Messages older than the retention period are deleted, including existing messages. A shorter period takes effect after one hour.', '超过该时间的消息会被删除，包括已有的消息。缩短的保留时间一小时后才生效。'),
+        fields: [{ key: 'retention', label: L('Retention period', '保留时间'), value: time(t.retentionMillis), options: [...new Set([t.retentionMillis, 2592e5, 6048e5, 2592e6])].sort((x, y) => x - y).map(millis => [time(millis), duration(millis / 1000) + (millis === t.retentionMillis ? L(' (current)', '（当前）') : '')]) }],
+        command: v => ['argosy', 'topic', 'alter', '--retention', v.retention, ...positional(resource)], verb: L('Save', '修改'), done: L('Settings saved.', '已修改。'),
       }))],
     }),
     figures([
-      [L('Messages', '消息数'), n(all)], [L('Retention', '保留'), span(t.retentionMillis / 1000), t.whenFull === 'refuse' ? L('When full: reject new messages', '写满时拒绝新消息') : L('When full: delete oldest', '写满时删除最旧的')],
+      [L('Messages', '消息数'), n(all)], [L('Retention', '保留'), duration(t.retentionMillis / 1000), t.whenFull === 'refuse' ? L('When full: reject new messages', '写满时拒绝新消息') : L('When full: delete oldest', '写满时删除最旧的')],
       [L('Ordering', '顺序'), t.type === 'fifo' ? L('FIFO', '有序') : L('none', '无'), t.type === 'fifo' ? L('per message group', '按消息组') : L('queues are independent', '队列互相独立')],
       f && [L('Produced, messages/s', '生产，条/秒'), rate(f.rate), L('Chart: last ', '图：最近 ') + L(past.en, past.zh), past.draw(f.past)],
     ]),
-    part(L('Consumer groups', '消费组'), 12, a.readers.length ? table(some(groupColumns, [0, 1, 2, 3, 5, 6, 7]), a.readers.map(g => some(groupRow(g), [0, 1, 2, 3, 5, 6, 7])), L('Consumer groups', '消费组')) : h('p', {}, noKnownReader(a), L(' Messages are deleted when their retention period ends.', '消息到期后删除。')),
+    section(L('Consumer groups', '消费组'), 12, a.readers.length ? table(pick(groupColumns, [0, 1, 2, 3, 5, 6, 7]), a.readers.map(g => pick(groupRow(g), [0, 1, 2, 3, 5, 6, 7])), L('Consumer groups', '消费组')) : h('p', {}, noKnownSubscriber(a), L(' Messages are deleted when their retention period ends.', '消息到期后删除。')),
       a.readerCount > a.readers.length && h('p.small', {}, L(`Showing ${a.readers.length} of ${n(a.readerCount)} consumer groups, sorted by severity.`, `${n(a.readerCount)} 个消费组中的 ${a.readers.length} 个，问题优先。`))),
-    part(L('Queues', '队列'), 12, table([{ en: 'Queue', zh: '队列' }, { en: 'Start offset', zh: '起始位点', num: true, less: true }, { en: 'End offset', zh: '结束位点', num: true }, { en: 'Messages', zh: '消息数', num: true }, { en: 'Share', zh: '占比' }], queues.slice(0, 16).map(q => [`${q.brokerGroup}/${q.queueId}`, String(q.minOffset), String(q.maxOffset), n(q.messages), bar(q.messages / most, n(q.messages))]), L('Queues', '队列')),
+    section(L('Queues', '队列'), 12, table([{ en: 'Queue', zh: '队列' }, { en: 'Start offset', zh: '起始位点', num: true, less: true }, { en: 'End offset', zh: '结束位点', num: true }, { en: 'Messages', zh: '消息数', num: true }, { en: 'Share', zh: '占比' }], queues.slice(0, 16).map(q => [`${q.brokerGroup}/${q.queueId}`, String(q.minOffset), String(q.maxOffset), n(q.messages), bar(q.messages / most, n(q.messages))]), L('Queues', '队列')),
       queues.length > 16 && h('p.small', {}, L(`Showing 16 of ${queues.length} queues. The command above lists all queues.`, `${queues.length} 个队列中的 16 个，上面的命令显示全部。`))),
   ];
 });
 
 // ---------------------------------------------------------------- consumer groups
 
-routes.groups = (thing, query) => (thing ? groupPage(thing, query) : page('groups', query, L('Consumer groups', '消费组'), ['argosy', 'group', 'list'], a => {
+routes.groups = (resource, query) => (resource ? groupPage(resource, query) : page('groups', query, L('Consumer groups', '消费组'), ['argosy', 'group', 'list'], a => {
   const list = listing('groups', query, a, L('Filter by name', '名称包含'));
   return [
-    head({
-      title: L('Consumer groups', '消费组'), says: ['argosy', 'group', 'list', '--sort', 'lag'], acts: toDeleted(),
+    pageHeader({
+      title: L('Consumer groups', '消费组'), cli: ['argosy', 'group', 'list', '--sort', 'lag'], acts: toDeleted(),
       sentence: !a.all && !query.get('find') ? none(a, 'There are no consumer groups yet. A consumer group is created when its first consumer connects.', '还没有消费组。第一个消费者会自动创建。', 'There are no consumer groups that you have permission to view.', '没有您可以查看的消费组。')
-        : a.wrong ? say('{late} consumer {groups} {need} attention.', '有 {late} 个消费组需要处理。', { late: b(n(a.wrong + a.late)), groups: one(a.wrong + a.late, 'group', 'groups'), need: one(a.wrong + a.late, 'needs', 'need') }) : wellDone(a, none(a, 'All consumer groups are keeping up.', '所有消费组都跟得上。', 'All consumer groups visible to you are keeping up.', '您可以查看的消费组都跟得上。')),
+        : a.wrong ? say('{late} consumer {groups} {need} attention.', '有 {late} 个消费组需要处理。', { late: b(n(a.wrong + a.late)), groups: one(a.wrong + a.late, 'group', 'groups'), need: one(a.wrong + a.late, 'needs', 'need') }) : groupSummary(a, none(a, 'All consumer groups are keeping up.', '所有消费组都跟得上。', 'All consumer groups visible to you are keeping up.', '您可以查看的消费组都跟得上。')),
     }),
     list.tools([['', L('Severity', '问题优先')], ['lag', L('Lag', '堆积')], ['name', L('Name', '名称')]]),
     h('div.w12', {}, table(groupColumns, a.items.map(groupRow), L('Consumer groups', '消费组'))), list.pager(),
@@ -161,44 +161,44 @@ routes.groups = (thing, query) => (thing ? groupPage(thing, query) : page('group
 
 const reason = (kind, title, text, acts) => h('li', {}, shape(kind), h('div', {}, h('h3', {}, title), h('p', {}, text)), h('div.acts', {}, acts));
 
-const forget = (group, topic) => ({
+const removeOffsets = (group, topic) => ({
   title: say('Remove the offsets of {g} for {t}', '删除 {g} 在 {t} 中的位点', { g: group, t: topic }), text: L('The topic no longer counts toward the lag of this consumer group. Other topics are not affected.', '该主题不再计入此消费组的堆积。其他主题不受影响。'),
-  command: () => ['argosy', 'group', 'forget', '--yes', ...last(group, topic)], undo: L('This cannot be undone. If the consumer group subscribes again, it starts as it would on a new topic.', '此操作无法撤销：该组若再读取这个主题，会像读取新主题一样开始。'), verb: L('Remove offsets', '删除位点'), done: L('Offsets removed.', '位点已删除。'),
+  command: () => ['argosy', 'group', 'forget', '--yes', ...positional(group, topic)], undo: L('This cannot be undone. If the consumer group subscribes again, it starts as it would on a new topic.', '此操作无法撤销：该组若再读取这个主题，会像读取新主题一样开始。'), verb: L('Remove offsets', '删除位点'), done: L('Offsets removed.', '位点已删除。'),
 });
 
-const holds = (group, r) => {
-  const [what, next, said] = issueTexts(r);
-  return reason(level(r), breaks(what), [next, quoted(said)], r.code === 'LEFT_TOPIC' ? actButton(L('Remove offsets …', '删除位点……'), () => forget(group, r.topic))
+const diagnosisItem = (group, r) => {
+  const [what, next, quotation] = issueTexts(r);
+  return reason(issueShape(r), breakable(what), [next, quoted(quotation)], r.code === 'LEFT_TOPIC' ? actionButton(L('Remove offsets …', '删除位点……'), () => removeOffsets(group, r.topic))
     : r.messageId ? h('a.button', { href: link('messages', r.messageId) }, L('View message', '查看消息'))
-    : r.page === 'dead' ? h('a.button', { href: link('dead', group) }, place(r)[2]) : r.code === 'PAUSED' ? actButton(L('Resume now', '立即恢复'), () => resume(group)) : ['FEWER', 'NO_CONSUMER'].includes(r.code) && r.client && h('a.button', { href: link('clients', '', { find: group }) }, L('View clients', '查看客户端')));
+    : r.page === 'dead' ? h('a.button', { href: link('dead', group) }, issueLink(r)[2]) : r.code === 'PAUSED' ? actionButton(L('Resume now', '立即恢复'), () => resume(group)) : ['FEWER', 'NO_CONSUMER'].includes(r.code) && r.client && h('a.button', { href: link('clients', '', { find: group }) }, L('View clients', '查看客户端')));
 };
 
-const resume = group => ({ title: say('Resume {g}', '恢复 {g}', { g: group }), text: L('Delivery to its consumers resumes within a second.', '消费者会在一秒内重新收到消息。'), command: () => ['argosy', 'group', 'resume', ...last(group)], verb: L('Resume', '恢复'), done: L('Resumed.', '已恢复。') });
+const resume = group => ({ title: say('Resume {g}', '恢复 {g}', { g: group }), text: L('Delivery to its consumers resumes within a second.', '消费者会在一秒内重新收到消息。'), command: () => ['argosy', 'group', 'resume', ...positional(group)], verb: L('Resume', '恢复'), done: L('Resumed.', '已恢复。') });
 
 const pause = group => ({
   title: say('Pause {g}', '暂停 {g}', { g: group }), text: L('Consumers stay connected but receive no new messages. They can finish their in-flight messages.', '消费者保持连接，但不再收到新消息；手上的可以处理完。'),
   fields: [{ key: 'time', label: L('Duration', '时长'), options: [['10m', L('10 min', '10 分钟')], ['1h', L('1 h', '1 小时')], ['8h', L('8 h', '8 小时')]] }, { key: 'reason', label: L('Reason (shown to other operators)', '原因，供他人查看'), value: '' }],
-  command: v => ['argosy', 'group', 'pause', '--for', v.time, ...(v.reason ? option('--reason', v.reason) : []), ...last(group)], undo: L('The pause ends automatically. To end it earlier, run argosy group resume.', '到时自动结束。提前恢复：argosy group resume'), verb: L('Pause', '暂停'), done: L('Paused.', '已暂停。'),
+  command: v => ['argosy', 'group', 'pause', '--for', v.time, ...(v.reason ? option('--reason', v.reason) : []), ...positional(group)], undo: L('The pause ends automatically. To end it earlier, run argosy group resume.', '到时自动结束。提前恢复：argosy group resume'), verb: L('Pause', '暂停'), done: L('Paused.', '已暂停。'),
 });
 
-const move = (group, topics) => ({
+const resetOffsets = (group, topics) => ({
   title: say('Reset the offsets of {g}', '重置 {g} 的位点', { g: group }), text: L('You do not need to stop the consumers.', '消费者不必停止。'),
   fields: [{ key: 'topic', label: L('Topic', '主题'), options: topics.map(t => [t, t]) }, { key: 'to', label: L('Reset to', '重置到'), options: [['--to-earliest', L('earliest (redeliver all messages)', '最早（重新投递全部消息）')], ['1h', L('1 h ago (skip older messages)', '跳过 1 小时以前的')], ['--to-latest', L('latest (skip all messages)', '最新（跳过全部消息）')]] }],
   dry: true,
-  command: v => (v.to === '1h' ? ['argosy', 'group', 'skip', '--older-than', '1h', ...last(group, v.topic)] : ['argosy', 'group', 'seek', v.to, ...last(group, v.topic)]),
+  command: v => (v.to === '1h' ? ['argosy', 'group', 'skip', '--older-than', '1h', ...positional(group, v.topic)] : ['argosy', 'group', 'seek', v.to, ...positional(group, v.topic)]),
   verb: L('Reset offsets', '重置位点'), done: L('Offsets reset.', '位点已重置。'),
 });
 
-const groupPage = (thing, query) => page('groups/' + encodeURIComponent(thing), query, thing, ['argosy', 'group', 'describe', ...last(thing)], a => {
+const groupPage = (resource, query) => page('groups/' + encodeURIComponent(resource), query, resource, ['argosy', 'group', 'describe', ...positional(resource)], a => {
   const d = a.group, f = a.figures, hours = query.get('hours') === '24' ? 24 : 2;
-  const title = { up: ['groups', L('Consumer groups', '消费组')], title: thing, says: ['argosy', 'group', 'describe', ...last(thing)] };
-  if (!f) return head({ ...title, sentence: L('This consumer group is new. Its metrics will appear shortly.', '该组刚刚创建，稍后显示数据。') });
+  const title = { up: ['groups', L('Consumer groups', '消费组')], title: resource, cli: ['argosy', 'group', 'describe', ...positional(resource)] };
+  if (!f) return pageHeader({ ...title, sentence: L('This consumer group is new. Its metrics will appear shortly.', '该组刚刚创建，稍后显示数据。') });
   const sentences = {
     UNKNOWN: () => L('The lag is unknown because some leaders did not report it.', '进度未知：并非所有主节点都有应答。'),
     GROWS: () => say('The lag is {lag} and growing. At this rate, the consumer group {never}.', '堆积 {lag} 条。按目前速度{never}。', { lag: b(big(f.lag)), never: b(L('will not catch up', '永远追不平')) }),
     STANDS: () => say('The lag is {lag}, and no messages are being acknowledged.', '堆积 {lag} 条，且没有在消费。', { lag: b(big(f.lag)) }),
     LATE: () => say('The lag is {lag}.', '堆积 {lag} 条。', { lag: b(big(f.lag)) }),
-    SHRINKS: () => say('The lag is {lag} and shrinking. Estimated catch-up time: {at}.', '堆积 {lag} 条。按目前速度，{at} 追平。', { lag: b(big(f.lag)), at: b(goneAt(f)) }),
+    SHRINKS: () => say('The lag is {lag} and shrinking. Estimated catch-up time: {at}.', '堆积 {lag} 条。按目前速度，{at} 追平。', { lag: b(big(f.lag)), at: b(catchUpTime(f)) }),
     PAUSED: () => say('The consumer group is paused. The lag is {lag}.', '已暂停，堆积 {lag} 条。', { lag: b(big(f.lag)) }),
     NO_CONSUMER: () => say('No consumers are connected. The lag is {lag}.', '没有消费者，堆积 {lag} 条。', { lag: b(big(f.lag)) }),
     KEEPS: () => (a.reasons.some(r => r.code !== 'KEEPS') ? L('The consumer group is keeping up, but has the issues below.', '没有落后，但请看下面的问题。') : L('The consumer group is keeping up.', '消费正常。')),
@@ -210,21 +210,21 @@ const groupPage = (thing, query) => page('groups/' + encodeURIComponent(thing), 
     LEFT_TOPIC: () => L('The consumer group is keeping up, except on a topic that it no longer consumes.', '消费正常，但有一个主题已不再读取。'),
   };
   const net = f.taking !== null && f.arriving !== null ? f.taking - f.arriving : 0;
-  const future = f.state === 'SHRINKS' ? { seconds: f.etaSeconds, value: 0, text: L(`caught up: ${goneAt(f)}`, `${goneAt(f)} 追平`), kind: '' }
+  const future = f.state === 'SHRINKS' ? { seconds: f.etaSeconds, value: 0, text: L(`caught up: ${catchUpTime(f)}`, `${catchUpTime(f)} 追平`), kind: '' }
     : f.state === 'GROWS' ? { seconds: 2400, value: f.lag - net * 2400, text: L(`in 40 min: ${big(f.lag - net * 2400)}`, `40 分钟后：${big(f.lag - net * 2400)}`), kind: 'late' } : null;
   const queues = [...(d.queues || [])].sort((x, y) => y.lag - x.lag), most = Math.max(...queues.map(q => q.lag), 1);
   return [
-    head({ ...title, sentence: sentences[f.state](), acts: [f.state === 'PAUSED' ? actButton(L('Resume', '恢复'), () => resume(thing)) : actButton(L('Pause', '暂停'), () => pause(thing)), f.topics.length > 0 && actButton(L('Reset offsets', '重置位点'), () => move(thing, f.topics))] }),
-    a.reasons.length > 0 && part(null, 12, h('div.bar-head', {}, h('h2', {}, L('Diagnosis', '诊断')), command('argosy', 'group', 'explain', ...last(thing))), h('ol.reasons', {}, a.reasons.map(r => holds(thing, r)))),
-    part(null, 12, h('div.bar-head', {}, h('h2', {}, L('Lag', '堆积')), h('p.small', {}, L('Unacknowledged messages. A dashed line is a forecast.', '未确认的消息数，虚线为预测。')),
-      h('div.segments', { role: 'group', 'aria-label': L('Time range', '时间范围') }, [2, 24].map(each => h('a', { href: link('groups', thing, { hours: each }), 'aria-current': each === hours ? 'true' : null }, L(`${each} h`, `${each} 小时`))))),
+    pageHeader({ ...title, sentence: sentences[f.state](), acts: [f.state === 'PAUSED' ? actionButton(L('Resume', '恢复'), () => resume(resource)) : actionButton(L('Pause', '暂停'), () => pause(resource)), f.topics.length > 0 && actionButton(L('Reset offsets', '重置位点'), () => resetOffsets(resource, f.topics))] }),
+    a.reasons.length > 0 && section(null, 12, h('div.bar-head', {}, h('h2', {}, L('Diagnosis', '诊断')), command('argosy', 'group', 'explain', ...positional(resource))), h('ol.reasons', {}, a.reasons.map(r => diagnosisItem(resource, r)))),
+    section(null, 12, h('div.bar-head', {}, h('h2', {}, L('Lag', '堆积')), h('p.small', {}, L('Unacknowledged messages. A dashed line is a forecast.', '未确认的消息数，虚线为预测。')),
+      h('div.segments', { role: 'group', 'aria-label': L('Time range', '时间范围') }, [2, 24].map(each => h('a', { href: link('groups', resource, { hours: each }), 'aria-current': each === hours ? 'true' : null }, L(`${each} h`, `${each} 小时`))))),
       lagChart(a.past, a.stepMillis, future, ['GROWS', 'STANDS', 'NO_CONSUMER'].includes(f.state), L(`Current lag: ${n(f.lag)}`, `当前堆积 ${n(f.lag)} 条`))),
-    figures([[L('Produced/s', '生产/秒'), rate(f.arriving)], [L('Acked/s', '确认/秒'), rate(f.taking), f.taking > 0 && f.clients > 1 ? L(`${rate(f.taking / f.clients)} per consumer`, `每个消费者 ${rate(f.taking / f.clients)}`) : null], [L('Oldest message', '最早的消息'), !f.lagSeconds || f.lagSeconds < 1 ? '–' : span(f.lagSeconds), f.lateInSeconds > 0 ? L(`will reach ${span(f.lateSeconds)} at ${clock(now + f.lateInSeconds * 1000)}`, `${clock(now + f.lateInSeconds * 1000)} 将达到 ${span(f.lateSeconds)}`) : null], [L('In flight', '处理中'), n(f.inFlight)],
-      [L('Dead letters', '死信'), f.deadLetters ? h('a', { href: link('dead', thing) }, n(f.deadLetters)) : n(f.deadLetters), L(`up to ${d.attempts} delivery ${one(d.attempts, 'attempt', 'attempts')}`, `每条最多投递 ${d.attempts} 次`)]]),
-    part(L('Consumers', '消费者'), 5, d.clients.length ? table([{ en: 'Client', zh: '客户端', wide: true }, { en: 'Delivered/s', zh: '投递/秒', num: true }], d.clients.slice(0, 12).map(c => [name(c, link('clients', '', { find: c })), rate(a.members?.[c])]), L('Consumers', '消费者')) : h('p', {}, f.state === 'UNKNOWN' ? L('Unknown.', '未知。') : L('No consumers are connected.', '没有。')),
+    figures([[L('Produced/s', '生产/秒'), rate(f.arriving)], [L('Acked/s', '确认/秒'), rate(f.taking), f.taking > 0 && f.clients > 1 ? L(`${rate(f.taking / f.clients)} per consumer`, `每个消费者 ${rate(f.taking / f.clients)}`) : null], [L('Oldest message', '最早的消息'), !f.lagSeconds || f.lagSeconds < 1 ? '–' : duration(f.lagSeconds), f.lateInSeconds > 0 ? L(`will reach ${duration(f.lateSeconds)} at ${clock(now + f.lateInSeconds * 1000)}`, `${clock(now + f.lateInSeconds * 1000)} 将达到 ${duration(f.lateSeconds)}`) : null], [L('In flight', '处理中'), n(f.inFlight)],
+      [L('Dead letters', '死信'), f.deadLetters ? h('a', { href: link('dead', resource) }, n(f.deadLetters)) : n(f.deadLetters), L(`up to ${d.attempts} delivery ${one(d.attempts, 'attempt', 'attempts')}`, `每条最多投递 ${d.attempts} 次`)]]),
+    section(L('Consumers', '消费者'), 5, d.clients.length ? table([{ en: 'Client', zh: '客户端', wide: true }, { en: 'Delivered/s', zh: '投递/秒', num: true }], d.clients.slice(0, 12).map(c => [name(c, link('clients', '', { find: c })), rate(a.members?.[c])]), L('Consumers', '消费者')) : h('p', {}, f.state === 'UNKNOWN' ? L('Unknown.', '未知。') : L('No consumers are connected.', '没有。')),
       d.clients.length > 0 && h('p.small', {}, L('Deliveries include prefetched and retried messages, so they can exceed Acked/s.', '投递数包括预取和重试的消息，因此可能高于确认数。')),
-      d.clients.length > 12 && h('p.small', {}, h('a', { href: link('clients', '', { find: thing }) }, L(`All ${d.clients.length}`, `全部 ${d.clients.length} 个`)))),
-    part(L('Queues', '队列'), 7, table([{ en: 'Queue', zh: '队列', wide: true }, { en: 'Committed offset', zh: '已提交位点', num: true, less: true }, { en: 'Lag', zh: '堆积', num: true }, { en: 'Share', zh: '占比' }], queues.slice(0, 12).map(q => [`${q.topic} ${q.queueId}`, String(q.baseOffset), n(q.lag), bar(q.lag / most, n(q.lag))]), L('Queues', '队列')),
+      d.clients.length > 12 && h('p.small', {}, h('a', { href: link('clients', '', { find: resource }) }, L(`All ${d.clients.length}`, `全部 ${d.clients.length} 个`)))),
+    section(L('Queues', '队列'), 7, table([{ en: 'Queue', zh: '队列', wide: true }, { en: 'Committed offset', zh: '已提交位点', num: true, less: true }, { en: 'Lag', zh: '堆积', num: true }, { en: 'Share', zh: '占比' }], queues.slice(0, 12).map(q => [`${q.topic} ${q.queueId}`, String(q.baseOffset), n(q.lag), bar(q.lag / most, n(q.lag))]), L('Queues', '队列')),
       queues.length > 12 && h('p.small', {}, L(`Showing the 12 of ${queues.length} queues with the highest lag.`, `${queues.length} 个队列中堆积最多的 12 个。`))),
   ];
 });
@@ -237,20 +237,20 @@ export const redriveOne = (group, topic, m) => ({
   title: say('Redrive {k} to {g}', '把 {k} 重新投递给 {g}', { k: keyOf(m), g: group }),
   text: L('Only this consumer group receives the message again. Fix the cause first, or the message returns to the dead-letter queue.', '只有这个消费组会再次收到这条消息。请先排除原因，否则它会再次进入死信队列。'),
   dry: true,
-  command: () => ['argosy', 'dlq', 'redrive', '--only-this-group', '--where', `DLQ_ORIGIN_MESSAGE_ID = ${literal(m.messageId)} AND DLQ_ORIGIN_TOPIC = ${literal(topic)}`, ...last(group)],
+  command: () => ['argosy', 'dlq', 'redrive', '--only-this-group', '--where', `DLQ_ORIGIN_MESSAGE_ID = ${literal(m.messageId)} AND DLQ_ORIGIN_TOPIC = ${literal(topic)}`, ...positional(group)],
   verb: L('Redrive', '重新投递'), done: L('The message was redriven.', '已重新投递。'),
 });
 
 /** chosen: '*' for all, or the place of one reason in the list */
-const sendBack = (group, letters, chosen) => {
+const redrive = (group, failureReasons, chosen) => {
   const condition = l => `DLQ_ORIGIN_TOPIC = ${literal(l.topic)} AND DLQ_REASON = ${literal(l.reason)} AND DLQ_FAILURE_KIND ${l.failureKind ? `= ${literal(l.failureKind)}` : 'IS NULL'}`;
-  const cause = l => (l.failure ? plain(l.failure) : why(l.reason));
+  const cause = l => (l.failure ? stripPackage(l.failure) : reasonText(l.reason));
   return {
     title: say('Redrive dead-letter messages of {g}', '重新投递 {g} 的死信', { g: group }), text: L('Only this consumer group receives the messages again. Fix the cause first, or they return to the dead-letter queue.', '只有这个消费组会再次收到这些消息。请先排除原因，否则它们会再次进入死信队列。'),
-    fields: [{ key: 'which', label: L('Messages', '消息'), value: chosen, options: [['*', L('all', '全部')], ...letters.map((l, i) => [String(i), L(`${n(l.letters)} from ${l.topic}, ${cause(l)}`, `${l.topic} 的 ${n(l.letters)} 条，${cause(l)}`)])] },
+    fields: [{ key: 'which', label: L('Messages', '消息'), value: chosen, options: [['*', L('all', '全部')], ...failureReasons.map((l, i) => [String(i), L(`${n(l.letters)} from ${l.topic}, ${cause(l)}`, `${l.topic} 的 ${n(l.letters)} 条，${cause(l)}`)])] },
       { key: 'rate', label: L('Rate limit', '速度'), options: [['100', L('100 per second', '每秒 100 条')], ['1000', L('1,000 per second', '每秒 1,000 条')], ['', L('unlimited', '不限')]] }],
     dry: true,
-    command: v => ['argosy', 'dlq', 'redrive', '--only-this-group', ...(v.which === '*' ? [] : ['--where', condition(letters[v.which])]), ...(v.rate ? ['--rate', v.rate] : []), ...last(group)],
+    command: v => ['argosy', 'dlq', 'redrive', '--only-this-group', ...(v.which === '*' ? [] : ['--where', condition(failureReasons[v.which])]), ...(v.rate ? ['--rate', v.rate] : []), ...positional(group)],
     undo: L('Each message is redriven once, even if you interrupt and repeat the redrive.', '每条只重新投递一次，中断后可以重新开始。'), verb: L('Redrive', '重新投递'), done: L('The messages were redriven to their original topics.', '已重新投递到原主题。'),
   };
 };
@@ -260,44 +260,44 @@ const reasons = {
   'refused by its consumer': () => L('nacked by the consumer', '消费者返回失败'), 'given up by its consumer': () => L('dead-lettered by the consumer', '由消费者移入死信队列'),
   'not acknowledged in time': () => L('not acknowledged in time', '超时未确认'), 'moved by an operator': () => L('moved by an operator', '由管理员移出'), expired: () => L('expired', '已过期'),
 };
-export const why = text => (Object.hasOwn(reasons, text) ? reasons[text]() : text);
+export const reasonText = text => (Object.hasOwn(reasons, text) ? reasons[text]() : text);
 
 /** Without the package of the exception that it begins with. */
-const plain = text => text.replace(/^(?:[a-z]\w*\.)+(?=[A-Z])/, '');
+const stripPackage = text => text.replace(/^(?:[a-z]\w*\.)+(?=[A-Z])/, '');
 
 /** What a consumer said of its failure, if it said anything. */
-export const failure = text => text && h('code.failure', { dir: 'auto', title: text }, plain(text));
+export const failure = text => text && h('code.failure', { dir: 'auto', title: text }, stripPackage(text));
 
 /** Each letter may have a text of its own. */
 const REASONS_SHOWN = 12;
 
-routes.dead = (thing, query) => (thing ? deadPage(thing) : page('dead', query, L('Dead letters', '死信'), ['argosy', 'dlq', 'list'], a => {
+routes.dead = (resource, query) => (resource ? deadLetterPage(resource) : page('dead', query, L('Dead letters', '死信'), ['argosy', 'dlq', 'list'], a => {
   const list = listing('dead', query, a, L('Filter by name', '名称包含'));
   return [
-    head({ title: L('Dead letters', '死信'), sentence: a.letters === null ? L('The number of dead-letter messages is unknown.', '死信数量未知。') : a.letters ? say('{n} dead-letter {l} pending.', '有 {n} 条死信等待处理。', { n: b(n(a.letters)), l: one(a.letters, 'message is', 'messages are') }) : none(a, 'No dead-letter messages are pending.', '没有死信等待处理。', 'No dead-letter messages visible to you are pending.', '没有您可以查看的死信等待处理。'), more: a.letters ? L('A message is pending until you redrive it or its retention period ends.', '它们会留在这里，直到有人重新投递或到期。') : L('A message moves to the dead-letter queue after its last delivery attempt fails, or when an operator moves it.', '消费组用完全部投递次数仍失败的消息，以及由管理员移出的消息，会进入这里。'), says: ['argosy', 'dlq', 'list', '--waiting'] }),
+    pageHeader({ title: L('Dead letters', '死信'), sentence: a.letters === null ? L('The number of dead-letter messages is unknown.', '死信数量未知。') : a.letters ? say('{n} dead-letter {l} pending.', '有 {n} 条死信等待处理。', { n: b(n(a.letters)), l: one(a.letters, 'message is', 'messages are') }) : none(a, 'No dead-letter messages are pending.', '没有死信等待处理。', 'No dead-letter messages visible to you are pending.', '没有您可以查看的死信等待处理。'), more: a.letters ? L('A message is pending until you redrive it or its retention period ends.', '它们会留在这里，直到有人重新投递或到期。') : L('A message moves to the dead-letter queue after its last delivery attempt fails, or when an operator moves it.', '消费组用完全部投递次数仍失败的消息，以及由管理员移出的消息，会进入这里。'), cli: ['argosy', 'dlq', 'list', '--waiting'] }),
     a.items.length > 0 && h('div.w12', {}, table([{ en: 'Consumer group', zh: '消费组', wide: true }, { en: 'Pending', zh: '等待处理', num: true }, { en: 'Failed again', zh: '再次失败', num: true }], a.items.map(g => [name(g.name, link('dead', g.name)), n(g.deadLetters), g.failedAgain ? n(g.failedAgain) + (g.moreFailedAgain ? '+' : '') : '–']), L('Dead letters', '死信'))),
     a.all > 25 && list.pager(),
   ];
 }));
 
 /** The last answer for which letters were read. That is much work for the cluster: later ones bring only numbers, until letters come or are deleted. */
-let read = {};
+let lastDeadLetters = {};
 
-const wentBack = f => f?.failedAgain > 0 && say('{back} redriven, {again} failed again.', '已重新投递 {back} 条，{again} 条再次失败。', { back: n(f.all - f.deadLetters), again: (f.moreFailedAgain ? L('at least ', '至少 ') : '') + n(f.failedAgain) });
+const redriveSummary = f => f?.failedAgain > 0 && say('{back} redriven, {again} failed again.', '已重新投递 {back} 条，{again} 条再次失败。', { back: n(f.all - f.deadLetters), again: (f.moreFailedAgain ? L('at least ', '至少 ') : '') + n(f.failedAgain) });
 
-const deadPage = (thing, before = read) => page('dead/' + encodeURIComponent(thing), before.counted && { counted: before.counted }, thing, ['argosy', 'dlq', 'reasons', ...last(thing)], answer => {
-  const a = answer.letters ? (read = answer) : { ...answer, letters: before.letters, newest: before.newest };
-  const newest = a.newest?.items || [], letters = a.letters.reasons.slice(0, REASONS_SHOWN), rarer = a.letters.reasons.length - letters.length, all = a.letters.letters, waiting = a.figures ? a.figures.deadLetters : all, most = Math.max(...letters.map(l => l.letters), 1);
+const deadLetterPage = (resource, before = lastDeadLetters) => page('dead/' + encodeURIComponent(resource), before.counted && { counted: before.counted }, resource, ['argosy', 'dlq', 'reasons', ...positional(resource)], response => {
+  const a = response.letters ? (lastDeadLetters = response) : { ...response, letters: before.letters, newest: before.newest };
+  const newest = a.newest?.items || [], failureReasons = a.letters.reasons.slice(0, REASONS_SHOWN), rarer = a.letters.reasons.length - failureReasons.length, all = a.letters.letters, waiting = a.figures ? a.figures.deadLetters : all, most = Math.max(...failureReasons.map(l => l.letters), 1);
   return [
-    head({ up: ['dead', L('Dead letters', '死信')], title: thing, says: ['argosy', 'dlq', 'reasons', ...last(thing)], 
+    pageHeader({ up: ['dead', L('Dead letters', '死信')], title: resource, cli: ['argosy', 'dlq', 'reasons', ...positional(resource)], 
       sentence: waiting ? say('{n} dead-letter {l} pending.', '有 {n} 条死信等待处理。', { n: b(n(waiting)), l: one(waiting, 'message is', 'messages are') }) : waiting === null ? L('The number of pending dead-letter messages is unknown.', '等待处理的死信数量未知。') : all ? L('All dead-letter messages have been redriven.', '所有死信都已重新投递。') : L('This consumer group has no dead-letter messages.', '该组没有死信。'),
-      more: wentBack(a.figures),
-      acts: all > 0 && waiting !== 0 && actButton(L('Redrive …', '重新投递……'), () => sendBack(thing, letters, '*'), true) }),
-    all > 0 && part(L('Failure reasons', '失败原因'), 12, 
+      more: redriveSummary(a.figures),
+      acts: all > 0 && waiting !== 0 && actionButton(L('Redrive …', '重新投递……'), () => redrive(resource, failureReasons, '*'), true) }),
+    all > 0 && section(L('Failure reasons', '失败原因'), 12, 
       h('p.small', {}, a.letters.lookedAt < all ? L(`Based on the newest ${n(a.letters.lookedAt)} of ${n(all)} messages, including redriven messages.`, `根据 ${n(all)} 条中最新的 ${n(a.letters.lookedAt)} 条，包括已重新投递的。`) : waiting !== all && L('Includes redriven messages. A message that failed again is counted once.', '包括已重新投递的；再次失败的消息只计一次。')), table([{ en: 'Reason', zh: '原因', wide: true }, { en: 'Original topic', zh: '来源' }, { en: 'Messages', zh: '死信数', num: true }, { en: 'Share', zh: '占比' }, { en: 'First', zh: '最早', num: true, less: true }, { en: 'Last', zh: '最近', num: true, less: true }, { en: '', zh: '', acts: true }],
-      letters.map((l, i) => [[why(l.reason), failure(l.failure)], h('a', { href: link('topics', l.topic) }, l.topic), n(l.letters), bar(l.letters / most, n(l.letters)), clock(Date.parse(l.first)), clock(Date.parse(l.last)), waiting !== 0 && actButton(L('Redrive …', '重新投递……'), () => sendBack(thing, letters, String(i)))]), L('Reasons', '原因')),
+      failureReasons.map((l, i) => [[reasonText(l.reason), failure(l.failure)], h('a', { href: link('topics', l.topic) }, l.topic), n(l.letters), bar(l.letters / most, n(l.letters)), clock(Date.parse(l.first)), clock(Date.parse(l.last)), waiting !== 0 && actionButton(L('Redrive …', '重新投递……'), () => redrive(resource, failureReasons, String(i)))]), L('Reasons', '原因')),
       rarer > 0 && h('p.small', {}, L(`The command above also lists the less frequent reasons (${n(rarer)} more).`, `上面的命令还会列出较少见的原因：${n(rarer)} 种。`))),
-    newest.length > 0 && part(L('Newest dead-letter messages', '最新死信'), 12, table([{ en: 'Key', zh: '键', wide: true }, { en: 'Time', zh: '时间', num: true }, { en: 'Body', zh: '内容', long: true }], newest.map(m => [name(m.keys?.[0] || m.messageId, link('messages', m.messageId)), clock(Date.parse(m.storedAt), true), h('code.body', { dir: 'auto' }, m.body === undefined ? L('binary', '非文本') : m.body.slice(0, 300))]), L('Newest dead-letter messages', '最新死信'))),
+    newest.length > 0 && section(L('Newest dead-letter messages', '最新死信'), 12, table([{ en: 'Key', zh: '键', wide: true }, { en: 'Time', zh: '时间', num: true }, { en: 'Body', zh: '内容', long: true }], newest.map(m => [name(m.keys?.[0] || m.messageId, link('messages', m.messageId)), clock(Date.parse(m.storedAt), true), h('code.body', { dir: 'auto' }, m.body === undefined ? L('binary', '非文本') : m.body.slice(0, 300))]), L('Newest dead-letter messages', '最新死信'))),
   ];
 });
 
@@ -310,7 +310,7 @@ const keyLink = m => name(keyOf(m), link('messages', m.messageId));
 /** For a dialog that decides on a message: lists do not have its body, so that is asked for now. */
 function bodyOf(m) {
   const shown = h('code.message.excerpt', { dir: 'auto' }, '…'), unknown = L('The message body could not be loaded.', '暂时无法显示消息内容。');
-  ask('messages/' + encodeURIComponent(m.messageId)).then(({ life }) => (!life ? unknown : life.lacks ? L(`not shown: requires permission to ${life.lacks}`, `未显示：缺少权限 ${life.lacks}`) : life.body?.slice(0, 2000) ?? L('The body is not UTF-8 text.', '内容不是文本。')), () => unknown)
+  get('messages/' + encodeURIComponent(m.messageId)).then(({ life }) => (!life ? unknown : life.lacks ? L(`not shown: requires permission to ${life.lacks}`, `未显示：缺少权限 ${life.lacks}`) : life.body?.slice(0, 2000) ?? L('The body is not UTF-8 text.', '内容不是文本。')), () => unknown)
     .then(text => { shown.textContent = text; });
   return shown;
 }
@@ -318,10 +318,10 @@ function bodyOf(m) {
 routes.timers = () => page('timers', null, L('Delayed', '延时消息'), ['argosy', 'timer', 'histogram', '--per', '1h', '--count', '24'], a => {
   const counts = byHour(a.hours.counts || []).slice(0, 24), later = counts.reduce((rest, c) => rest - c.messages, a.hours.all), next = a.next.items || [];
   return [
-    head({ title: L('Delayed messages', '延时消息'), sentence: a.hours.all ? say('{n} {m} scheduled for delivery.', '有 {n} 条消息等待投递。', { n: b(big(a.hours.all)), m: one(a.hours.all, 'message is', 'messages are') }) : next.length > 0 ? L('These messages are scheduled for delivery.', '以下消息等待投递。') : none(a, 'There are no delayed messages.', '没有延时消息。', 'There are no delayed messages that you have permission to view.', '没有您可以查看的延时消息。'), says: a.hours.all ? ['argosy', 'timer', 'histogram', '--per', '1h', '--count', '24'] : ['argosy', 'produce', 'reminders', '-m', 'call back', '--after', '2h'] }),
-    a.hours.all > 0 && part(L('Messages due per hour', '每小时到期数'), 12, histogram(counts, L('Messages due in each of the next 24 hours', '未来 24 小时每小时到期的消息')), later > 0 && h('p.small', {}, L(`Due later: ${n(later)}.`, `更晚的还有 ${n(later)} 条。`))),
-    next.length > 0 && part(L('Due next', '即将到期'), 12, table([{ en: 'Message', zh: '消息', wide: true }, { en: 'Due', zh: '到期', num: true }, { en: 'Due in', zh: '还有', num: true }, { en: 'Topic', zh: '主题' }, { en: '', zh: '', acts: true }], next.map(t => [keyLink(t), clock(Date.parse(t.due), true), span(Math.max(0, Date.parse(t.due) - now) / 1000), h('a', { href: link('topics', t.topic) }, t.topic),
-      actButton(L('Recall …', '撤回……'), () => ({ title: say('Recall the message {k}', '撤回消息 {k}', { k: keyOf(t) }), text: [L('The message will not be delivered. If it has been delivered in the meantime, the result says so.', '消费者不会收到它。如果已经投递，结果会说明。'), bodyOf(t)], command: () => ['argosy', 'timer', 'recall', ...last(t.recallHandle)], verb: L('Recall', '撤回'), done: L('Recalled.', '已撤回。') }))]), L('Due next', '即将到期'))),
+    pageHeader({ title: L('Delayed messages', '延时消息'), sentence: a.hours.all ? say('{n} {m} scheduled for delivery.', '有 {n} 条消息等待投递。', { n: b(big(a.hours.all)), m: one(a.hours.all, 'message is', 'messages are') }) : next.length > 0 ? L('These messages are scheduled for delivery.', '以下消息等待投递。') : none(a, 'There are no delayed messages.', '没有延时消息。', 'There are no delayed messages that you have permission to view.', '没有您可以查看的延时消息。'), cli: a.hours.all ? ['argosy', 'timer', 'histogram', '--per', '1h', '--count', '24'] : ['argosy', 'produce', 'reminders', '-m', 'call back', '--after', '2h'] }),
+    a.hours.all > 0 && section(L('Messages due per hour', '每小时到期数'), 12, histogram(counts, L('Messages due in each of the next 24 hours', '未来 24 小时每小时到期的消息')), later > 0 && h('p.small', {}, L(`Due later: ${n(later)}.`, `更晚的还有 ${n(later)} 条。`))),
+    next.length > 0 && section(L('Due next', '即将到期'), 12, table([{ en: 'Message', zh: '消息', wide: true }, { en: 'Due', zh: '到期', num: true }, { en: 'Due in', zh: '还有', num: true }, { en: 'Topic', zh: '主题' }, { en: '', zh: '', acts: true }], next.map(t => [keyLink(t), clock(Date.parse(t.due), true), duration(Math.max(0, Date.parse(t.due) - now) / 1000), h('a', { href: link('topics', t.topic) }, t.topic),
+      actionButton(L('Recall …', '撤回……'), () => ({ title: say('Recall the message {k}', '撤回消息 {k}', { k: keyOf(t) }), text: [L('The message will not be delivered. If it has been delivered in the meantime, the result says so.', '消费者不会收到它。如果已经投递，结果会说明。'), bodyOf(t)], command: () => ['argosy', 'timer', 'recall', ...positional(t.recallHandle)], verb: L('Recall', '撤回'), done: L('Recalled.', '已撤回。') }))]), L('Due next', '即将到期'))),
   ];
 });
 
@@ -335,15 +335,15 @@ routes.transactions = () => page('transactions', null, L('Transactions', '事务
     title: commit ? say('Deliver {k} to {t}', '把 {k} 投递到 {t}', { k: keyOf(t), t: t.topic }) : say('Discard {k} instead of delivering it to {t}', '不再把 {k} 投递到 {t}', { k: keyOf(t), t: t.topic }),
     text: [commit ? L('Commit only if the local transaction of the application succeeded. Check its database first. Consumers then receive the message.', '请先查看应用的数据库：这条消息所说的业务已经保存，才可以提交。提交后消费者会收到它。')
       : L('Roll back only if the local transaction of the application did not succeed. Check its database first. The message is then discarded.', '请先查看应用的数据库：这条消息所说的业务没有保存，才可以回滚。回滚后消费者不会收到它。'), bodyOf(t)],
-    command: () => ['argosy', 'txn', commit ? 'commit' : 'rollback', ...last(t.transactionId)], undo: L('This cannot be undone.', '此操作无法撤销。'), verb: commit ? L('Commit and deliver', '提交并投递') : L('Roll back and discard', '回滚并丢弃'), done: commit ? L('Committed.', '已提交。') : L('Rolled back.', '已回滚。'),
+    command: () => ['argosy', 'txn', commit ? 'commit' : 'rollback', ...positional(t.transactionId)], undo: L('This cannot be undone.', '此操作无法撤销。'), verb: commit ? L('Commit and deliver', '提交并投递') : L('Roll back and discard', '回滚并丢弃'), done: commit ? L('Committed.', '已提交。') : L('Rolled back.', '已回滚。'),
   });
   return [
-    head({ title: L('Transactions', '事务'), says: ['argosy', 'txn', 'list'],
+    pageHeader({ title: L('Transactions', '事务'), cli: ['argosy', 'txn', 'list'],
       sentence: parked ? say('{n} parked {t} your decision.', '有 {n} 个事务等待你来决定。', { n: count(parked), t: one(parked, 'transaction needs', 'transactions need') }) : list.length ? say('{n} {t} open. No action is needed.', '有 {n} 个事务进行中，会自行结束。', { n: count(list.length), t: one(list.length, 'transaction is', 'transactions are') }) : none(a, 'There are no open transactions.', '没有进行中的事务。', 'There are no open transactions that you have permission to view.', '没有您可以查看的进行中事务。'),
       more: parked > 0 && L('No producer reported an outcome in the transaction status checks.', '没有生产者能说明它们的结果。') }),
     list.length > 0 && h('div.w12', {}, table([{ en: 'Message', zh: '消息', wide: true }, { en: 'State', zh: '状态' }, { en: 'Topic', zh: '主题' }, { en: 'Age', zh: '已有', num: true }, { en: 'Status checks', zh: '回查次数', num: true, less: true }, { en: '', zh: '', acts: true }],
-      list.map(t => [keyLink(t), t.state === 'parked' ? state('late', L('parked', '等待处理')) : state('well', L('open', '进行中')), h('a', { href: link('topics', t.topic) }, t.topic), span(t.ageMillis / 1000), n(t.checks),
-        t.state === 'parked' && h('span.pair', {}, actButton(L('Commit …', '提交……'), end(t, true)), actButton(L('Roll back …', '回滚……'), end(t, false)))]), L('Transactions', '事务'))),
+      list.map(t => [keyLink(t), t.state === 'parked' ? state('late', L('parked', '等待处理')) : state('well', L('open', '进行中')), h('a', { href: link('topics', t.topic) }, t.topic), duration(t.ageMillis / 1000), n(t.checks),
+        t.state === 'parked' && h('span.pair', {}, actionButton(L('Commit …', '提交……'), end(t, true)), actionButton(L('Roll back …', '回滚……'), end(t, false)))]), L('Transactions', '事务'))),
   ];
 });
 
@@ -357,19 +357,19 @@ const undelete = (kind, x) => () => ({
   text: kind === 'topic' ? L('Restores the topic with its messages and the offsets of its consumer groups.', '连同它的消息和各消费组的进度。') : L('Restores the consumer group with its settings and offsets. Stop its consumers first.', '连同它的设置和进度。请先停止它的消费者。'),
   fields: [{ key: 'as', label: L('Name', '名称'), value: x.name },
     { key: 'taken', label: L('If the name is in use', '如果名称已被占用'), options: [['', L('change nothing', '不做任何修改')], ['replace', L('replace it (it can be restored for one day)', '删除另一个，同样可在一天内恢复')]] }],
-  command: v => ['argosy', kind, 'undelete', '--id', String(x.id), ...(v.as && v.as !== x.name ? option('--as', v.as) : []), ...(v.taken ? ['--replace'] : []), ...last(x.name)], verb: L('Restore', '恢复'), done: L('Restored.', '已恢复。'),
+  command: v => ['argosy', kind, 'undelete', '--id', String(x.id), ...(v.as && v.as !== x.name ? option('--as', v.as) : []), ...(v.taken ? ['--replace'] : []), ...positional(x.name)], verb: L('Restore', '恢复'), done: L('Restored.', '已恢复。'),
 });
 
-const deletedPart = (kind, title, list, figure, of) => list.all > 0 && part(title, 12,
+const deletedSection = (kind, title, list, figure, of) => list.all > 0 && section(title, 12,
   table([{ en: 'Name', zh: '名称', wide: true }, figure, { en: 'Restorable until', zh: '可恢复至' }, { en: 'Broker group', zh: 'Broker 组', less: true }, { en: '', zh: '', acts: true }],
-    list.items.map(x => [name(x.name), n(of(x)), clock(Date.parse(x.until)), x.brokerGroup, actButton(L('Restore …', '恢复……'), undelete(kind, x))]), title),
+    list.items.map(x => [name(x.name), n(of(x)), clock(Date.parse(x.until)), x.brokerGroup, actionButton(L('Restore …', '恢复……'), undelete(kind, x))]), title),
   list.all > list.items.length && h('p.small', {}, L(`Showing the most recent ${list.items.length} of ${n(list.all)}.`, `共 ${n(list.all)} 个，这里是最近的 ${list.items.length} 个。`)));
 
 routes.deleted = () => page('deleted', null, L('Deleted', '已删除'), ['argosy', 'topic', 'list', '--deleted'], a => [
-  head({ up: ['topics', L('Topics', '主题')], title: L('Deleted', '已删除'), says: ['argosy', 'topic', 'list', '--deleted'],
+  pageHeader({ up: ['topics', L('Topics', '主题')], title: L('Deleted', '已删除'), cli: ['argosy', 'topic', 'list', '--deleted'],
     sentence: a.topic.all + a.group.all ? L('Deleted topics and consumer groups can be restored for one day.', '主题和消费组在删除后一天内可以恢复。') : none(a, 'There are no deleted topics or consumer groups to restore.', '没有可以恢复的内容。', 'There are no deleted topics or consumer groups visible to you.', '没有您可以查看的可恢复内容。') }),
-  deletedPart('topic', L('Topics', '主题'), a.topic, { en: 'Messages', zh: '消息数', num: true }, x => x.messages),
-  deletedPart('group', L('Consumer groups', '消费组'), a.group, { en: 'Topics', zh: '主题数', num: true }, x => x.topics.length),
+  deletedSection('topic', L('Topics', '主题'), a.topic, { en: 'Messages', zh: '消息数', num: true }, x => x.messages),
+  deletedSection('group', L('Consumer groups', '消费组'), a.group, { en: 'Topics', zh: '主题数', num: true }, x => x.topics.length),
 ]);
 
 // ---------------------------------------------------------------- cluster
@@ -385,9 +385,9 @@ const disks = { OK: () => L('OK', '正常'), FULL: () => state('wrong', L('full'
 
 const size = bytes => (bytes === undefined ? '–' : bytes < 1e9 ? `${n(bytes / 1e6)} MB` : gigabytes(bytes));
 
-function ofReplicas(t) {
-  const [what, next, said] = issueTexts(t);
-  return reason(level(t), issueTitle(t), [breaks(what + L(' ', '') + next), quoted(said)]);
+function replicaIssue(t) {
+  const [what, next, quotation] = issueTexts(t);
+  return reason(issueShape(t), issueTitle(t), [breakable(what + L(' ', '') + next), quoted(quotation)]);
 }
 
 const LEFT_SHOWN = 50;
@@ -406,7 +406,7 @@ const leftovers = {
   old_routes: x => [L('Producers that may have stale routes', '可能仍使用旧路由的生产者'), say('Wait until {at}.', '请等到 {at}。', { at: clock(Date.parse(x.until), true) })],
 };
 
-const leaving = (g, left) => [
+const drainStatus = (g, left) => [
   h('p', {}, state('late', L('Draining', '正在排空')), ' ', !left ? L('The remaining data is unknown, or you lack permission to view it.', '不知道其中还剩什么，或您无权查看。')
     : left.length ? L('The broker group can be removed after these items are cleared:', '以下内容清空后即可移除：') : L('The broker group is drained and can be removed.', '其中已无剩余内容，可以移除。')),
   left?.length > 0 && table([{ en: 'Remaining items', zh: '剩余内容', wide: true }, { en: 'Count', zh: '数量', num: true }, { en: 'Action', zh: '处理方法', wide: true }],
@@ -418,15 +418,15 @@ const leaving = (g, left) => [
 routes.cluster = () => page('cluster', null, L('Cluster', '集群'), ['argosy', 'cluster', 'status'], a => {
   const c = a.cluster, groups = c.groups || [], count = a.marks.cluster?.count;
   return [
-    head({ title: L('Cluster', '集群'), says: ['argosy', 'cluster', 'status'], sentence: count ? say('{n} {t} attention.', '有 {n} 处异常。', { n: b(n(count)), t: one(count, 'issue needs', 'issues need') }) : c.lacks ? L('Your permissions allow you to view only names and leaders.', '您只能看到名称和主节点。') : L('All replicas are healthy.', '所有副本正常。'), more: quoted(c.lacks) }),
-    a.troubles.length > 0 && h('ol.reasons.w12', {}, a.troubles.map(ofReplicas)),
-    groups.map(g => part(null, 12,
+    pageHeader({ title: L('Cluster', '集群'), cli: ['argosy', 'cluster', 'status'], sentence: count ? say('{n} {t} attention.', '有 {n} 处异常。', { n: b(n(count)), t: one(count, 'issue needs', 'issues need') }) : c.lacks ? L('Your permissions allow you to view only names and leaders.', '您只能看到名称和主节点。') : L('All replicas are healthy.', '所有副本正常。'), more: quoted(c.lacks) }),
+    a.troubles.length > 0 && h('ol.reasons.w12', {}, a.troubles.map(replicaIssue)),
+    groups.map(g => section(null, 12,
       h('div.bar-head', {}, h('h2', {}, g.name), h('p.small', {}, g.leaderId ? L(`leader: replica ${g.leaderId}, term ${g.term}`, `副本 ${g.leaderId} 为主节点，任期 ${g.term}`) : L('no leader', '没有主节点')),
-        g.leaderId > 0 && g.replicas.length > 1 && !a.user && actButton(L('Transfer leadership …', '转移主节点……'), () => ({
+        g.leaderId > 0 && g.replicas.length > 1 && !a.user && actionButton(L('Transfer leadership …', '转移主节点……'), () => ({
           title: say('Transfer the leadership of {g}', '移交 {g} 的主节点', { g: g.name }), text: L('Writes pause for about 0.1 s. No messages are lost.', '写入大约停顿 0.1 秒，不会丢失消息。'), fields: [{ key: 'to', label: L('New leader', '移交给'), options: [['', L('choose automatically', '自动选择')], ...g.replicas.filter(r => r.replicaId !== g.leaderId).map(r => [String(r.replicaId), `${g.name}/${r.replicaId}`])] }],
           command: v => ['argosy', 'raft', 'transfer', ...option('--broker-group', g.name), ...(v.to ? ['--to', v.to] : [])], verb: L('Transfer', '移交'), done: L('Leadership transferred.', '已移交。'),
         }))),
-      g.leaving && leaving(g, a.left[g.name]),
+      g.leaving && drainStatus(g, a.left[g.name]),
       table([{ en: 'Replica', zh: '副本', wide: true }, { en: 'State', zh: '状态' }, { en: 'Last index', zh: '最新索引', num: true }, { en: 'Entries behind', zh: '落后条目数', num: true, less: true }, { en: 'Log size', zh: '日志大小', num: true }, { en: 'Disk', zh: '磁盘' }, { en: 'Free space', zh: '可用空间', num: true, less: true }, { en: 'Version', zh: '版本', less: true }],
         g.replicas.map(r => [h('span.replica', {}, h('b', {}, `${g.name}/${r.replicaId}`), h('small', {}, r.clientAddress)), r.problem ? state('wrong', L('no response', '无应答')) : role(g, r),
           r.lastIndex === undefined ? '–' : n(r.lastIndex), r.appliedIndex === undefined || !g.leaderId ? '–' : n(Math.max(0, Math.max(...g.replicas.map(x => x.commitIndex || 0)) - r.appliedIndex)), size(r.logBytes), r.disk === undefined ? '–' : disks[r.disk]?.() ?? state('wrong', r.disk), size(r.diskFreeBytes), r.argosy || '–']), g.name))),
@@ -435,18 +435,18 @@ routes.cluster = () => page('cluster', null, L('Cluster', '集群'), ['argosy', 
 
 // ---------------------------------------------------------------- clients
 
-const does = c => (c.group ? h('span.does', {}, L('consumer in ', '消费组 '), name(c.group, link('groups', c.group)))
+const clientRole = c => (c.group ? h('span.does', {}, L('consumer in ', '消费组 '), name(c.group, link('groups', c.group)))
   : c.topics.length ? h('span.does', {}, L('produces to ', '发送到 '), name(c.topics.slice(0, 3).join(', '))) : c.type === 'producer' ? L('producer', '生产者') : '–');
 
 /** Argosy's own client has its name in its version. */
-const program = c => (c.clientVersion.startsWith('argosy-client/') ? c.clientVersion.replace('argosy-client/', 'Argosy ') : `${c.language} ${c.clientVersion}`);
+const clientVersion = c => (c.clientVersion.startsWith('argosy-client/') ? c.clientVersion.replace('argosy-client/', 'Argosy ') : `${c.language} ${c.clientVersion}`);
 
-const origin = c => [program(c), c.address && L('from ', '来自 ') + c.address, c.replica && L('on replica ', '连接副本 ') + `${c.brokerGroup}/${c.replica}`].filter(Boolean).join(L(', ', '，'));
+const origin = c => [clientVersion(c), c.address && L('from ', '来自 ') + c.address, c.replica && L('on replica ', '连接副本 ') + `${c.brokerGroup}/${c.replica}`].filter(Boolean).join(L(', ', '，'));
 
-routes.clients = (thing, query) => page('clients', query, L('Clients', '客户端'), ['argosy', 'client', 'list'], a => [
-  head({ title: L('Clients', '客户端'), says: ['argosy', 'client', 'list'], sentence: a.connected ? say('{n} {c} connected.', '有 {n} 个客户端在线。', { n: b(n(a.connected)), c: one(a.connected, 'client is', 'clients are') }) : none(a, 'No clients are connected.', '没有客户端在线。', 'No clients visible to you are connected.', '没有您可以查看的在线客户端。') }),
+routes.clients = (resource, query) => page('clients', query, L('Clients', '客户端'), ['argosy', 'client', 'list'], a => [
+  pageHeader({ title: L('Clients', '客户端'), cli: ['argosy', 'client', 'list'], sentence: a.connected ? say('{n} {c} connected.', '有 {n} 个客户端在线。', { n: b(n(a.connected)), c: one(a.connected, 'client is', 'clients are') }) : none(a, 'No clients are connected.', '没有客户端在线。', 'No clients visible to you are connected.', '没有您可以查看的在线客户端。') }),
   h('form.tools.w12', { 'data-key': 'clients' + query + L('en', 'zh'), onsubmit: event => { event.preventDefault(); location.hash = link('clients', '', { find: new FormData(event.target).get('find') }); } }, h('label.field', {}, h('span', {}, L('Filter by client ID or consumer group', '客户端 id 包含，或消费组')), h('input', { type: 'search', name: 'find', value: query.get('find') || '' }))),
   a.items.length > 0 && h('div.w12', {}, table([{ en: 'Client', zh: '客户端', wide: true }, { en: 'State', zh: '状态' }, { en: 'Role', zh: '角色', wide: true }, { en: 'Delivered/s', zh: '投递/秒', num: true, less: true }, { en: 'Last seen', zh: '最后心跳', num: true }],
-    a.items.map(c => [[name(c.name), h('small.below', {}, origin(c))], c.leftAt ? state(c.left === 'silence' ? 'wrong' : 'rest', c.left === 'silence' ? L('timed out', '突然失联') : L('disconnected', '正常离开'), ' ', clock(Date.parse(c.leftAt))) : state('well', L('connected', '在线')), does(c), c.leftAt ? '–' : rate(c.takenPerSecond), clock(Date.parse(c.lastHeard), true)]), L('Clients', '客户端'))),
+    a.items.map(c => [[name(c.name), h('small.below', {}, origin(c))], c.leftAt ? state(c.left === 'silence' ? 'wrong' : 'rest', c.left === 'silence' ? L('timed out', '突然失联') : L('disconnected', '正常离开'), ' ', clock(Date.parse(c.leftAt))) : state('well', L('connected', '在线')), clientRole(c), c.leftAt ? '–' : rate(c.takenPerSecond), clock(Date.parse(c.lastHeard), true)]), L('Clients', '客户端'))),
   a.all > a.items.length && listing('clients', query, a).pager(),
 ]);

@@ -1,13 +1,13 @@
 // Titles and Chinese texts of health issues. The server defines the issues and their severity (TroubleKind).
 
-import { L, clock, clocks, lang, last, line, n, rate, say, span } from './parts.js';
+import { L, clock, commandLine, duration, lang, localizeTimes, n, positional, rate, say } from './components.js';
 
-const argosy = (...words) => line(['argosy', ...words]);
+const argosy = (...words) => commandLine(['argosy', ...words]);
 const holder = t => (t.holder ? `消费者 ${t.holder} 持有 ${n(t.held)} 条消息，其他消费者无法接收：请调低它的预取上限并重启（Argosy Java 客户端：cache；RocketMQ：setMaxCacheMessageCount）。` : '');
-const unread = t => `堆积 ${n(t.lag)} 条消息，最早的已有 ${span(t.lagSeconds)}。${holder(t)}`;
-const pace = value => (value > 0 && value <= 0.5 ? `每 ${span(1 / value)}处理 1 条` : `每秒处理 ${rate(value)} 条`);
+const unread = t => `堆积 ${n(t.lag)} 条消息，最早的已有 ${duration(t.lagSeconds)}。${holder(t)}`;
+const pace = value => (value > 0 && value <= 0.5 ? `每 ${duration(1 / value)}处理 1 条` : `每秒处理 ${rate(value)} 条`);
 const rates = t => `${pace(t.taking)}，${t.arriving ? `每秒到达 ${rate(t.arriving)} 条` : '没有新消息到达'}。`;
-const reasons = t => `${argosy('dlq', 'reasons', ...last(t.thing))} 会给出原因。修复后运行 ${argosy('dlq', 'redrive', '--only-this-group', ...last(t.thing))}`;
+const reasons = t => `${argosy('dlq', 'reasons', ...positional(t.thing))} 会给出原因。修复后运行 ${argosy('dlq', 'redrive', '--only-this-group', ...positional(t.thing))}`;
 
 const align = '请让组内所有消费者的订阅保持一致，或为每种订阅使用单独的消费组。';
 const details = '详情见 argosy cluster status';
@@ -22,7 +22,7 @@ const words = {
   NO_ROOM: ['Replica {t} is out of space', '副本 {t} 已写满', () => ['日志已达到 raft.maxBytes，或磁盘已满：所有主题都无法写入。', '请调大 raft.maxBytes 或腾出空间，之后会自动恢复。各主题保留了多少见 argosy topic list']],
   TOPIC_FULL: ['{t} is rejecting new messages', '{t} 不再接收新消息', t => [`主题 ${t.topic} 保留着消费组 ${t.group} 尚未读取的消息。`, `请为 ${t.group} 增加消费者。`]],
   REPLICA_DOWN: ['Replica {t} is down', '副本 {t} 已停止', t => (t.silentMillis === undefined ? ['它没有应答。', `请启动它，或检查它的机器。${details}`]
-    : [`已有 ${span(t.silentMillis / 1000)}没有应答主节点。没有丢失消息；${t.spare ? `还可以承受 ${t.spare} 个副本故障` : '再有一个副本故障，写入就会停止'}。`, t.runs ? '它仍在运行：请检查它与其他副本之间的网络。' : '请启动它，或检查它的机器。'])],
+    : [`已有 ${duration(t.silentMillis / 1000)}没有应答主节点。没有丢失消息；${t.spare ? `还可以承受 ${t.spare} 个副本故障` : '再有一个副本故障，写入就会停止'}。`, t.runs ? '它仍在运行：请检查它与其他副本之间的网络。' : '请启动它，或检查它的机器。'])],
   REPLICA_UNASKED: ['The admin port of replica {t} is unreachable', '无法连接副本 {t} 的管理端口', t => ['它可能仍在运行，但没有回答这里的请求。', '请检查从这里到它的管理端口的连接。', t.what]],
   DATA_LOST: ['Replica {t} has lost its data', '副本 {t} 丢失了数据', t => ['它的目录被清空，或磁盘被更换，这个 id 不能再用。', `请用新 id 的副本替换它：argosy raft replace --replica ${t.thing.split('/').at(-1)} --with N --peer HOST:PORT`]],
   DAMAGE: ['Replica {t} has corrupt data', '副本 {t} 的磁盘有损坏', () => ['日志中损坏的条目不会从这个副本读出。', `如果有其他副本，会自动从它们那里修复。${details}`]],
@@ -31,10 +31,10 @@ const words = {
   CLOCK_WRONG: ['The clock of replica {t} is wrong', '副本 {t} 的时钟不准', t => ['它的时钟与其他副本相差太多。', '请校准时钟。', t.what]],
   DISK_SLOW: ['The disk of replica {t} is unresponsive', '副本 {t} 的磁盘无响应', () => ['写入迟迟不能落盘。', '请检查它的机器。']],
   ADDRESS_UNREACHABLE: ['Clients may be unable to reach replica {t}', '客户端可能连不上副本 {t}', t => [`它在运行，但从这里连不上告知客户端的地址 ${t.address}。`, '如果客户端也连不上，请设置它的 advertisedClientAddress。']],
-  FIFO_TOPIC_SPLIT: ['FIFO topic {t} exists in several broker groups', '顺序主题 {t} 存在于多个 Broker 组', t => [`它同时存在于 ${t.brokerGroups}，同一消息组的消息可能乱序投递。`, `请停止生产者，等消费者处理完，再从多余的 Broker 组中删除它：${argosy('topic', 'delete', '--broker-group', 'NAME', ...last(t.thing))}`]],
-  DELAYED_LATE: ['Delayed messages are overdue', '延时消息未按时投递', t => [`${t.thing} 的延时消息已晚了 ${span(t.seconds)}。`, '可能是无法写入，或同时到期的太多。']],
-  ALL_FAIL: ['All messages are failing in {t}', '{t} 的消息全部处理失败', t => [`自 ${clock(Date.parse(t.since), true)} 起，它从 ${t.topic} 收到的消息全部失败${t.refused ? '' : '：未按时确认'}。现在每 10 秒只投递一条，直到有一条成功。在主题的保留时间内不会丢失消息。`, `请检查应用依赖的数据库或其他服务。${t.refused ? '' : '也可能是处理时间超过了不可见时长。'}如果可能持续到超过保留时间，请调大它：${argosy('topic', 'alter', '--retention', 'DURATION', ...last(t.topic))}。如果是消息本身有问题，可用 argosy dlq move 逐条移入死信队列，或让投递次数重新计数：${argosy('group', 'alter', '--if-all-fail', 'go-on', ...last(t.thing))}`, ...(t.failure ? [t.failure] : [])]],
-  NO_CONSUMER: ['{t} has no consumers', '{t} 没有消费者', t => [`${unread(t)}没有消费者连接。${t.client ? `最后一个 ${t.client} 于 ${clock(Date.parse(t.at))} 离开。` : ''}`, `请启动消费者。如果不再需要该组，请删除：${argosy('group', 'delete', ...last(t.thing))}`]],
+  FIFO_TOPIC_SPLIT: ['FIFO topic {t} exists in several broker groups', '顺序主题 {t} 存在于多个 Broker 组', t => [`它同时存在于 ${t.brokerGroups}，同一消息组的消息可能乱序投递。`, `请停止生产者，等消费者处理完，再从多余的 Broker 组中删除它：${argosy('topic', 'delete', '--broker-group', 'NAME', ...positional(t.thing))}`]],
+  DELAYED_LATE: ['Delayed messages are overdue', '延时消息未按时投递', t => [`${t.thing} 的延时消息已晚了 ${duration(t.seconds)}。`, '可能是无法写入，或同时到期的太多。']],
+  ALL_FAIL: ['All messages are failing in {t}', '{t} 的消息全部处理失败', t => [`自 ${clock(Date.parse(t.since), true)} 起，它从 ${t.topic} 收到的消息全部失败${t.refused ? '' : '：未按时确认'}。现在每 10 秒只投递一条，直到有一条成功。在主题的保留时间内不会丢失消息。`, `请检查应用依赖的数据库或其他服务。${t.refused ? '' : '也可能是处理时间超过了不可见时长。'}如果可能持续到超过保留时间，请调大它：${argosy('topic', 'alter', '--retention', 'DURATION', ...positional(t.topic))}。如果是消息本身有问题，可用 argosy dlq move 逐条移入死信队列，或让投递次数重新计数：${argosy('group', 'alter', '--if-all-fail', 'go-on', ...positional(t.thing))}`, ...(t.failure ? [t.failure] : [])]],
+  NO_CONSUMER: ['{t} has no consumers', '{t} 没有消费者', t => [`${unread(t)}没有消费者连接。${t.client ? `最后一个 ${t.client} 于 ${clock(Date.parse(t.at))} 离开。` : ''}`, `请启动消费者。如果不再需要该组，请删除：${argosy('group', 'delete', ...positional(t.thing))}`]],
   FEWER: ['{t} has lost consumers', '{t} 的消费者减少了', t => [`${unread(t)}最近一小时内有 ${n(t.left)} 个消费者失联，最后一个在 ${clock(Date.parse(t.at))}。剩下的${rates(t)}`, `请查明 ${t.client} 等为何结束，并恢复到原来的数量。`]],
   GROWS: ['{t} is falling behind', '{t} 越落越多', t => [`${unread(t)}到达速度超过消费速度：${n(t.clients)} 个消费者${rates(t)}`, '请增加消费者，或提高其速度。']],
   STANDS: ['{t} is stalled', '{t} 停滞', t => [`${unread(t)}消费者在线，但没有确认任何消息。有 ${n(t.inFlight)} 条正在处理。`, t.inFlight ? '请查看应用日志。' : '请检查它们的过滤条件。']],
@@ -44,21 +44,21 @@ const words = {
   SAME_CLIENT_ID: ['Two consumers of {t} use the same client ID', '{t} 有两个消费者使用相同的客户端 ID', t => [`位于 ${t.detail} 和 ${t.otherDetail} 的两个消费者使用相同的客户端 ID ${t.client}。它们读取相同的队列，消息会被处理两次。`, '请用 setInstanceName 或 -Drocketmq.client.name 为每个进程设置不同的实例名。']],
   DISJOINT_SUBSCRIPTIONS: ['Consumers of {t} have unrelated subscriptions', '{t} 的消费者订阅互不相关', t => [`${t.client} 读取 ${t.detail}，${t.otherClient} 读取 ${t.otherDetail}。每种订阅都会读取全部队列，但只有另一方的消费者在运行时，它的消息和重试消息可能丢失。`, '请为每种订阅使用单独的消费组。']],
   NOT_KNOWN: ['Some health checks could not run', '有些情况无法查看', t => ['集群没有回答全部请求，这里可能漏掉了异常。', '', t.what]],
-  PARKED: ['Parked transactions need your decision', '有事务等待你来决定', t => [`有${t.more ? '至少' : ''} ${n(t.transactions)} 个事务没有结束，最早的已有 ${span(t.seconds)}。`, '请按业务数据逐个提交或回滚：argosy txn list --parked']],
+  PARKED: ['Parked transactions need your decision', '有事务等待你来决定', t => [`有${t.more ? '至少' : ''} ${n(t.transactions)} 个事务没有结束，最早的已有 ${duration(t.seconds)}。`, '请按业务数据逐个提交或回滚：argosy txn list --parked']],
   LETTERS_AGAIN: ['Redriven messages of {t} failed again', '{t} 的死信再次失败', t => [`有 ${n(t.messages)} 条死信等待处理，其中${t.moreFailedAgain ? '至少' : ''} ${n(t.failedAgain)} 条曾被重新投递，又再次失败。`, `请先排除原因：${reasons(t)}`]],
   LETTERS: ['{t} has dead-letter messages', '{t} 有死信', t => [`有 ${n(t.messages)} 条死信等待处理。`, reasons(t)]],
   FAILURE: ['Messages are failing in {t}', '{t} 的消息处理失败', t => [`${t.topic} 有${t.more ? '至少' : ''} ${n(t.messages)} 条消息失败：${t.failure}`, '请排除原因：最后一次投递失败后，消息会成为死信。']],
-  FAILING: ['Messages are failing in {t}', '{t} 有消息反复失败', t => t.attempts === undefined ? [`${t.topic} 有 ${n(t.messages)} 条消息处理失败，正在重试。`, `${argosy('group', 'explain', ...last(t.thing))} 会给出消息和原因。`]
-    : [`${t.topic} 的${t.key ? `消息 ${t.key} ` : '一条消息'}已失败 ${n(t.attempts)} 次：队列 ${t.queueId}，位点 ${t.offset}。`, `在有序主题中，同一消息组的后续消息都在等待它。如果其他消息能成功而它永远不会，就把它移开：${argosy('dlq', 'move', ...last(t.thing, t.topic, String(t.queueId), String(t.offset)))}`]],
-  ABSENT_FILTER: ['A filter of {t} has no consumer', '{t} 有过滤条件没有消费者', t => t.expression === undefined ? [`${t.topic} 有过滤条件目前没有消费者使用，那里的 ${n(t.messages)} 条消息可能因此在等待。`, `${argosy('group', 'explain', ...last(t.thing))} 会给出等待它的条数。`]
-    : [`${t.topic} 有 ${n(t.messages)} 条消息在等待目前没有消费者使用的过滤条件：${t.expression}`, `请启动对应的消费者，或删除该过滤条件：${argosy('group', 'drop-filter', ...last(t.thing, t.topic, t.expression))}`]],
-  LEFT_TOPIC: ['{t} no longer consumes {topic}', '{t} 不再读取 {topic}', t => [`它的消费者都不再读取 ${t.topic}，那里有 ${n(t.messages)} 条消息在等待。`, `请启动读取该主题的消费者，或让该组忘记这个主题：${argosy('group', 'forget', ...last(t.thing, t.topic))}`]],
+  FAILING: ['Messages are failing in {t}', '{t} 有消息反复失败', t => t.attempts === undefined ? [`${t.topic} 有 ${n(t.messages)} 条消息处理失败，正在重试。`, `${argosy('group', 'explain', ...positional(t.thing))} 会给出消息和原因。`]
+    : [`${t.topic} 的${t.key ? `消息 ${t.key} ` : '一条消息'}已失败 ${n(t.attempts)} 次：队列 ${t.queueId}，位点 ${t.offset}。`, `在有序主题中，同一消息组的后续消息都在等待它。如果其他消息能成功而它永远不会，就把它移开：${argosy('dlq', 'move', ...positional(t.thing, t.topic, String(t.queueId), String(t.offset)))}`]],
+  ABSENT_FILTER: ['A filter of {t} has no consumer', '{t} 有过滤条件没有消费者', t => t.expression === undefined ? [`${t.topic} 有过滤条件目前没有消费者使用，那里的 ${n(t.messages)} 条消息可能因此在等待。`, `${argosy('group', 'explain', ...positional(t.thing))} 会给出等待它的条数。`]
+    : [`${t.topic} 有 ${n(t.messages)} 条消息在等待目前没有消费者使用的过滤条件：${t.expression}`, `请启动对应的消费者，或删除该过滤条件：${argosy('group', 'drop-filter', ...positional(t.thing, t.topic, t.expression))}`]],
+  LEFT_TOPIC: ['{t} no longer consumes {topic}', '{t} 不再读取 {topic}', t => [`它的消费者都不再读取 ${t.topic}，那里有 ${n(t.messages)} 条消息在等待。`, `请启动读取该主题的消费者，或让该组忘记这个主题：${argosy('group', 'forget', ...positional(t.thing, t.topic))}`]],
   STAYS: ['{t} is lagging and not catching up', '{t} 持续落后', t => [`${unread(t)}差距不变：${pace(t.taking)}，与到达的一样多。`, '请增加消费者，直到追平。']],
-  LATE: ['{t} is lagging', '{t} 落后', t => (t.taking === null ? [unread(t), `${argosy('group', 'explain', ...last(t.thing))} 会测量消费速度。`]
-    : [`${unread(t)}在测量的 ${n(t.seconds)} 秒内没有确认任何消息。`, `消费者可能每条消息都要处理很久：${argosy('group', 'explain', '--for', '1m', ...last(t.thing))} 会给出更多信息。`])],
-  SHRINKS: ['{t} is lagging but catching up', '{t} 落后，正在追赶', t => [`${unread(t)}预计 ${span(t.etaSeconds)}后追平：${rates(t)}`, '如果来不及，请增加消费者，或提高其速度。']],
+  LATE: ['{t} is lagging', '{t} 落后', t => (t.taking === null ? [unread(t), `${argosy('group', 'explain', ...positional(t.thing))} 会测量消费速度。`]
+    : [`${unread(t)}在测量的 ${n(t.seconds)} 秒内没有确认任何消息。`, `消费者可能每条消息都要处理很久：${argosy('group', 'explain', '--for', '1m', ...positional(t.thing))} 会给出更多信息。`])],
+  SHRINKS: ['{t} is lagging but catching up', '{t} 落后，正在追赶', t => [`${unread(t)}预计 ${duration(t.etaSeconds)}后追平：${rates(t)}`, '如果来不及，请增加消费者，或提高其速度。']],
   REPLICA_CATCHES_UP: ['Replica {t} is catching up', '副本 {t} 正在追赶', () => ['它正在从其他副本获取缺少的日志。', `请等它完成。${details}`]],
-  REPLICA_LAGS: ['Replica {t} is lagging', '副本 {t} 落后', t => [`它缺少主节点最近 ${span(t.seconds)}写入的内容。`, '请检查它的磁盘和网络，期间不要重启其他副本。']],
+  REPLICA_LAGS: ['Replica {t} is lagging', '副本 {t} 落后', t => [`它缺少主节点最近 ${duration(t.seconds)}写入的内容。`, '请检查它的磁盘和网络，期间不要重启其他副本。']],
   DISK_NEARLY_FULL: ['The disk of replica {t} is nearly full', '副本 {t} 的磁盘快满了', t => [`磁盘只剩 ${t.percent}%。`, '请腾出空间，或调小 raft.maxBytes。']],
   LEADER_CHANGES: ['The leader of {t} changes often', '{t} 的主节点频繁切换', () => ['10 分钟内主节点切换了多次。', '请检查副本之间的网络是否丢包，或磁盘是否太慢。']],
   NAME_SERVER_MISSING: ['A name server is unreachable', '有 NameServer 连不上', t => ['有副本无法向它注册。', '请检查它是否在运行，以及它的证书。', t.what]],
@@ -66,8 +66,8 @@ const words = {
   CONNECTIONS_FULL: ['Replica {t} is near its connection limit', '副本 {t} 的连接数接近上限', () => ['即将拒绝新的连接。', '请查找反复重连的客户端，或提高文件数上限。']],
   CLIENT_MEMORY_FULL: ['Replica {t} is low on memory for requests', '副本 {t} 处理请求的内存不足', () => ['请求在等待。', '请查找读取很慢或发送过快的客户端，或加大堆内存。']],
   HELD_MEMORY_FULL: ['Replica {t} is low on memory for in-flight messages', '副本 {t} 供消费者使用的内存不足', () => ['消费者收到的消息会变少。', '请增加消费者，或加大堆内存。']],
-  PAUSED: ['{t} is paused', '{t} 已暂停', t => [`已暂停到 ${clock(Date.parse(t.until), true)}${t.reason ? '：' + t.reason : ''}。`, `提前恢复：${argosy('group', 'resume', ...last(t.thing))}`]],
-  LOST_UNREAD: ['Messages were deleted before {t} read them', '{t} 有消息未读就被删除', t => [`${t.topic} 有 ${n(t.messages)} 条消息在它读取之前就被删除了。`, `${argosy('group', 'describe', ...last(t.thing))} 会显示它读到了哪里。`]],
+  PAUSED: ['{t} is paused', '{t} 已暂停', t => [`已暂停到 ${clock(Date.parse(t.until), true)}${t.reason ? '：' + t.reason : ''}。`, `提前恢复：${argosy('group', 'resume', ...positional(t.thing))}`]],
+  LOST_UNREAD: ['Messages were deleted before {t} read them', '{t} 有消息未读就被删除', t => [`${t.topic} 有 ${n(t.messages)} 条消息在它读取之前就被删除了。`, `${argosy('group', 'describe', ...positional(t.thing))} 会显示它读到了哪里。`]],
   UNPROTECTED: ['Security or redundancy can be improved', '集群的防护还可以加强', t => ['权限、加密、集群密钥或副本数量的设置还可以更稳妥。', '', t.what]],
   KEEPS: ['{t} is keeping up', '{t} 正常', () => ['一切正常，跟得上。', '']],
 };
@@ -76,11 +76,11 @@ export const issueTitle = t => say(words[t.code][0], words[t.code][1], { t: t.th
 
 /** What it is, what to do, and what is to be quoted. Lines of replicas are the command's, which begin in small letters. */
 export function issueTexts(t) {
-  return lang === 'zh' ? words[t.code][2](t) : [clocks(t.what, t.at, t.until).replace(/^[a-z]/, first => first.toUpperCase()), t.next];
+  return lang === 'zh' ? words[t.code][2](t) : [localizeTimes(t.what, t.at, t.until).replace(/^[a-z]/, first => first.toUpperCase()), t.next];
 }
 
 /** The shape of its level. */
-export const level = t => (t.kind === 'note' ? 'none' : t.kind);
+export const issueShape = t => (t.kind === 'note' ? 'none' : t.kind);
 
 const buttons = {
   cluster: () => L('View replicas', '查看副本'), groups: () => L('View cause', '查看原因'), timers: () => L('View delayed messages', '查看延时消息'),
@@ -88,4 +88,4 @@ const buttons = {
 };
 
 /** Where more of it is to be seen: page, thing, and the words of a button. */
-export const place = t => [t.page, ['groups', 'dead'].includes(t.page) ? t.thing : '', buttons[t.page](t)];
+export const issueLink = t => [t.page, ['groups', 'dead'].includes(t.page) ? t.thing : '', buttons[t.page](t)];

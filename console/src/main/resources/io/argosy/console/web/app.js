@@ -1,22 +1,22 @@
 // The frame around the pages: addresses, search, the dialog for actions, and the look at the cluster every few seconds.
 
-import { ask } from './api.js';
+import { get } from './api.js';
+import { L, fill, h, lang, name, s, setPreference, theme, zone } from './components.js';
 import { CLUSTER_CHANGED } from './dialog.js';
-import { enter } from './door.js';
 import { routes } from './layout.js';
-import { guest, link, menuWords, navList, where } from './navigation.js';
-import { L, choose, fill, h, lang, name, s, theme, zone } from './parts.js';
+import { currentRoute, link, menuLabel, navList, userPanel } from './navigation.js';
+import { startSession } from './session.js';
 import './messages.js';
 import './pages.js';
 
-const AGAIN_MILLIS = 5000, LIVE_MILLIS = 2000;
+const REFRESH_MILLIS = 5000, LIVE_MILLIS = 2000;
 
 // ---------------------------------------------------------------- only what changed is drawn again
 
 /** Makes `old` look like `fresh`, and do what it does. What a person does there stays: the focus, a typed text, a scrolled list. */
 function morph(old, fresh) {
   const key = old.dataset?.key;
-  if (old.nodeType !== fresh.nodeType || old.nodeName !== fresh.nodeName || key !== fresh.dataset?.key || !old.deeds !== !fresh.deeds) {
+  if (old.nodeType !== fresh.nodeType || old.nodeName !== fresh.nodeName || key !== fresh.dataset?.key || !old.handlers !== !fresh.handlers) {
     old.replaceWith(fresh);
     return;
   }
@@ -24,7 +24,7 @@ function morph(old, fresh) {
     if (old.nodeValue !== fresh.nodeValue) old.nodeValue = fresh.nodeValue;
     return;
   }
-  if (old.deeds) Object.assign(old.deeds, fresh.deeds);
+  if (old.handlers) Object.assign(old.handlers, fresh.handlers);
   if (key !== undefined) return; // The same figures, or a form that somebody may fill in.
   for (const { name: attribute } of [...old.attributes]) if (!fresh.hasAttribute(attribute)) old.removeAttribute(attribute);
   for (const { name: attribute, value } of fresh.attributes) if (old.getAttribute(attribute) !== value) old.setAttribute(attribute, value);
@@ -36,14 +36,14 @@ function morph(old, fresh) {
 // ---------------------------------------------------------------- search: topics and groups by part of a name, messages by id or key
 
 function search() {
-  let found = [], foundFor = '', at = -1, asked = 0;
+  let found = [], foundFor = '', at = -1, latestRequest = 0;
   const list = h('ul.found', { id: 'found', role: 'listbox', hidden: true });
   const input = h('input', {
     type: 'search', id: 'search', role: 'combobox', 'aria-controls': 'found', 'aria-expanded': 'false', 'aria-autocomplete': 'list', autocomplete: 'off', spellcheck: 'false',
     placeholder: L('Topic, consumer group, message ID or key', '主题、消费组、消息 ID 或键'), 'aria-label': L('Search', '搜索'),
-    oninput: look, onfocus: look, onblur: () => setTimeout(close, 150),
+    oninput: suggest, onfocus: suggest, onblur: () => setTimeout(close, 150),
     onkeydown: event => {
-      if (event.key === 'ArrowDown' || event.key === 'ArrowUp') { event.preventDefault(); mark(at + (event.key === 'ArrowDown' ? 1 : -1)); }
+      if (event.key === 'ArrowDown' || event.key === 'ArrowUp') { event.preventDefault(); select(at + (event.key === 'ArrowDown' ? 1 : -1)); }
       else if (event.key === 'Enter' && !event.isComposing) go();
       else if (event.key === 'Escape') input.blur();
     },
@@ -51,25 +51,25 @@ function search() {
   /** What was pasted and entered at once has no list yet. */
   async function go() {
     const text = input.value.trim();
-    if (text !== foundFor) await look();
+    if (text !== foundFor) await suggest();
     if (!text || text !== foundFor) return;
     location.hash = found[Math.max(0, at)].href;
     input.blur();
   }
   function close() { list.hidden = true; input.setAttribute('aria-expanded', 'false'); }
-  function mark(to) {
+  function select(to) {
     at = Math.max(0, Math.min(found.length - 1, to));
     [...list.children].forEach((each, i) => each.setAttribute('aria-selected', String(i === at)));
     input.setAttribute('aria-activedescendant', 'found-' + at);
   }
-  async function look() {
-    const text = input.value.trim(), mine = ++asked;
+  async function suggest() {
+    const text = input.value.trim(), request = ++latestRequest;
     if (!text) return close();
-    const answer = await ask('find', { text }).catch(() => ({}));
-    if (mine !== asked) return;
+    const response = await get('find', { text }).catch(() => ({}));
+    if (request !== latestRequest) return;
     // A key can be any text, a name or an id too. Ids of classic clients look like many keys.
-    const id = { page: 'messages', name: text }, named = each => ({ ...each, href: link(each.page, each.name) }), sure = /^01[0-9A-F]{32}$/i.test(text);
-    found = [...(sure ? [named(id)] : []), ...(answer.found || []).map(named), { ...id, href: link('messages', '', { key: text }), key: true }, ...(!sure && /^[0-9A-F]{32,}$/i.test(text) ? [named(id)] : [])];
+    const id = { page: 'messages', name: text }, named = each => ({ ...each, href: link(each.page, each.name) }), isMessageId = /^01[0-9A-F]{32}$/i.test(text);
+    found = [...(isMessageId ? [named(id)] : []), ...(response.found || []).map(named), { ...id, href: link('messages', '', { key: text }), key: true }, ...(!isMessageId && /^[0-9A-F]{32,}$/i.test(text) ? [named(id)] : [])];
     foundFor = text;
     list.replaceChildren(...found.map((f, i) => h('li', { id: 'found-' + i, role: 'option', onmousedown: () => { location.hash = f.href; } }, name(f.name), h('small', {}, f.key ? L('search all topics for this key', '在所有主题中查找这个键') : f.page === 'groups' ? L('consumer group', '消费组') : f.page === 'messages' ? L('message', '消息') : L('topic', '主题')))));
     at = -1;
@@ -80,45 +80,45 @@ function search() {
 }
 
 /** The load line of a ship, as on every hull. */
-const sign = () => s('svg.sign', { viewBox: '0 0 24 24', 'aria-hidden': 'true' }, s('circle', { cx: 12, cy: 12, r: 7 }), s('path', { d: 'M1 12h22' }));
+const logo = () => s('svg.sign', { viewBox: '0 0 24 24', 'aria-hidden': 'true' }, s('circle', { cx: 12, cy: 12, r: 7 }), s('path', { d: 'M1 12h22' }));
 
 function frame(page) {
   const themes = [['system', L('System', '跟随系统')], ['light', L('Light', '浅色')], ['dark', L('Dark', '深色')]];
   const nav = h('nav', { id: 'nav', 'aria-label': L('Pages', '页面') },
     navList(page),
-    h('div.guest', { id: 'guest' }, guest()),
+    h('div.guest', { id: 'guest' }, userPanel()),
     h('div.choices', {},
-      h('button.quiet', { type: 'button', lang: lang === 'zh' ? 'en' : 'zh-CN', onclick: () => { choose('lang', lang === 'zh' ? 'en' : 'zh'); draw(); } }, lang === 'zh' ? 'English' : '中文'),
-      h('label.pick', {}, h('span.unseen', {}, L('Theme', '主题外观')), h('select', { onchange: event => { choose('theme', event.target.value); dress(); } }, themes.map(([value, text]) => h('option', { value, selected: value === theme }, text))))));
+      h('button.quiet', { type: 'button', lang: lang === 'zh' ? 'en' : 'zh-CN', onclick: () => { setPreference('lang', lang === 'zh' ? 'en' : 'zh'); draw(); } }, lang === 'zh' ? 'English' : '中文'),
+      h('label.pick', {}, h('span.unseen', {}, L('Theme', '主题外观')), h('select', { onchange: event => { setPreference('theme', event.target.value); applyPreferences(); } }, themes.map(([value, text]) => h('option', { value, selected: value === theme }, text))))));
   const menu = h('button.menu', { type: 'button', 'aria-expanded': 'false', 'aria-controls': 'nav', onclick: () => {
     menu.setAttribute('aria-expanded', String(document.body.classList.toggle('open')));
-  } }, menuWords());
+  } }, menuLabel());
   return [
     h('a.skip', { href: '#main', onclick: event => { event.preventDefault(); document.querySelector('main').focus(); } }, L('Skip to content', '跳到正文')),
-    h('header.top', {}, h('a.home', { href: '#/' }, sign(), h('b', {}, 'Argosy')), search(), menu),
+    h('header.top', {}, h('a.home', { href: '#/' }, logo(), h('b', {}, 'Argosy')), search(), menu),
     nav,
     h('main', { id: 'main', tabindex: '-1' }),
     h('footer', {}, h('span', {}, L(`Times are in the browser time zone: ${zone()}. Press / to search, and ↑ or ↓ to move through a list.`, `时间按本浏览器的时区显示：${zone()}。/ 搜索，↑ ↓ 浏览列表。`))),
   ];
 }
 
-function dress() {
+function applyPreferences() {
   document.documentElement.lang = lang === 'zh' ? 'zh-CN' : 'en';
   document.documentElement.dataset.theme = theme;
 }
 
 // ---------------------------------------------------------------- drawing
 
-let drawn = 0, timer;
+let latestRefresh = 0, timer;
 
 /** Asks for the page's figures and shows them; the old ones stay until the new ones are there. */
 async function refresh(focus) {
-  const mine = ++drawn, { page, thing, query } = where(), route = routes[page] || routes.unknown;
+  const request = ++latestRefresh, { page, thing: resource, query } = currentRoute(), route = routes[page] || routes.unknown;
   clearTimeout(timer);
   let fresh;
-  try { fresh = await route(thing, query, page); }
+  try { fresh = await route(resource, query, page); }
   catch { fresh = routes.silent(); }
-  if (mine !== drawn || document.querySelector('main.door')) return;
+  if (request !== latestRefresh || document.querySelector('main.login')) return;
   const main = document.querySelector('main'), next = h('main', { id: 'main', tabindex: '-1' }, fresh);
   // A list may come in another order: the focus stays on what it names, not on its place.
   const at = main.contains(document.activeElement) && document.activeElement.getAttribute('href');
@@ -127,17 +127,17 @@ async function refresh(focus) {
   const shown = document.querySelector('main'), title = shown.querySelector('h1');
   document.title = `${title ? title.textContent : ''} · Argosy`;
   morph(document.querySelector('nav ul'), navList(page));
-  morph(document.querySelector('.menu > span'), menuWords());
+  morph(document.querySelector('.menu > span'), menuLabel());
   if (focus) document.querySelector('main').focus({ preventScroll: true });
   // To search the log is much work for the cluster: a person asks for it.
   const once = page === 'messages';
   if (shown.querySelector('[data-live]')) timer = setTimeout(refresh, LIVE_MILLIS);
-  else if (!once || shown.querySelector('[aria-busy], [data-again]')) timer = setTimeout(refresh, AGAIN_MILLIS);
+  else if (!once || shown.querySelector('[aria-busy], [data-again]')) timer = setTimeout(refresh, REFRESH_MILLIS);
 }
 
 function draw(event) {
-  const { page } = where();
-  dress();
+  const { page } = currentRoute();
+  applyPreferences();
   document.body.classList.remove('open');
   document.body.replaceChildren(...frame(page));
   fill(document.querySelector('main'), {}, [routes.waits()]);
@@ -160,4 +160,4 @@ addEventListener('keydown', event => {
   }
 });
 addEventListener(CLUSTER_CHANGED, () => refresh());
-enter(draw);
+startSession(draw);

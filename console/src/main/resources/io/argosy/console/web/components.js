@@ -3,31 +3,31 @@
 
 // ---------------------------------------------------------------- remembered choices
 
-const kept = {
+const storage = {
   get(key) { try { return localStorage.getItem('argosy.' + key); } catch { return null; } },
   set(key, value) { try { localStorage.setItem('argosy.' + key, value); } catch { /* private window: forgets at its end */ } },
 };
-export let lang = kept.get('lang') || (navigator.language.startsWith('zh') ? 'zh' : 'en');
-export let theme = kept.get('theme') || 'system';
+export let lang = storage.get('lang') || (navigator.language.startsWith('zh') ? 'zh' : 'en');
+export let theme = storage.get('theme') || 'system';
 
-export function choose(what, value) {
-  kept.set(what, value);
+export function setPreference(what, value) {
+  storage.set(what, value);
   if (what === 'lang') lang = value;
   else theme = value;
 }
 
 /** What time it is at the server: browsers' clocks are wrong, too. */
 export let now = Date.now();
-export function isNow(millis) { now = millis; }
+export function setServerTime(millis) { now = millis; }
 
 // ---------------------------------------------------------------- elements
 
 const SVG = 'http://www.w3.org/2000/svg';
 
-/** What a node does can be exchanged later (`node.deeds`), when the page shows something else in its place. */
-function listen(node, type, deed) {
-  node.deeds = { ...node.deeds, [type]: deed };
-  node.addEventListener(type, event => node.deeds[type](event));
+/** What a node does can be exchanged later (`node.row-actions`), when the page shows something else in its place. */
+function listen(node, type, handler) {
+  node.handlers = { ...node.handlers, [type]: handler };
+  node.addEventListener(type, event => node.handlers[type](event));
 }
 
 export function fill(node, attributes, children) {
@@ -80,13 +80,13 @@ export function name(text, href) {
 }
 
 /** Text that may break after a comma or a bracket; copied, it is what was stored. */
-export const breaks = text => text.split(/(?<=[,;&{[])/).flatMap((piece, i) => (i ? [h('wbr'), piece] : [piece]));
+export const breakable = text => text.split(/(?<=[,;&{[])/).flatMap((piece, i) => (i ? [h('wbr'), piece] : [piece]));
 
 // ---------------------------------------------------------------- figures
 
-const whole = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
+const integerFormat = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
 /** What is not known is a dash. */
-export const n = value => (value === null || value === undefined ? '–' : whole.format(value));
+export const n = value => (value === null || value === undefined ? '–' : integerFormat.format(value));
 
 export const rate = value => (value === null || value === undefined ? '–' : value > 0 && value < 10 ? value.toFixed(value < 0.1 ? 2 : 1) : n(value));
 
@@ -99,7 +99,7 @@ export function big(value) {
 /** For the axis of a chart. */
 export const short = value => new Intl.NumberFormat(lang === 'zh' ? 'zh-CN' : 'en-US', { notation: 'compact', maximumSignificantDigits: 3 }).format(value);
 
-export function span(seconds) {
+export function duration(seconds) {
   if (seconds < 1) return L(`${Math.round(seconds * 1000)} ms`, `${Math.round(seconds * 1000)} 毫秒`);
   if (seconds < 100) return L(`${Math.round(seconds)} s`, `${Math.round(seconds)} 秒`);
   const minutes = Math.round(seconds / 60);
@@ -119,15 +119,15 @@ const day = at => `${two(at.getMonth() + 1)}-${two(at.getDate())}`;
 const hour = (at, withSeconds) => `${two(at.getHours())}:${two(at.getMinutes())}${withSeconds ? ':' + two(at.getSeconds()) : ''}`;
 
 /** How far the reader's clock is ahead of UTC at that time. */
-export const aheadMillis = millis => -new Date(millis).getTimezoneOffset() * 6e4;
+export const zoneOffsetMillis = millis => -new Date(millis).getTimezoneOffset() * 6e4;
 
 function offset(millis) {
-  const minutes = aheadMillis(millis) / 6e4;
+  const minutes = zoneOffsetMillis(millis) / 6e4;
   return `${minutes < 0 ? '-' : '+'}${two(Math.abs(minutes) / 60)}:${two(Math.abs(minutes) % 60)}`;
 }
 
 /** Europe/Berlin, UTC+01:00 */
-export const zone = () => [...new Set([Intl.DateTimeFormat().resolvedOptions().timeZone, 'UTC' + (aheadMillis(now) ? offset(now) : '')])].filter(Boolean).join(', ');
+export const zone = () => [...new Set([Intl.DateTimeFormat().resolvedOptions().timeZone, 'UTC' + (zoneOffsetMillis(now) ? offset(now) : '')])].filter(Boolean).join(', ');
 
 /** 14:20, with the day before it if that is another one, and so with the year. */
 export function clock(millis, withSeconds = false) {
@@ -143,16 +143,16 @@ const TIME = /(?<!--[\w-]+[ =])\b\d{4}-\d\d-\d\dT[\d:.]+Z/g;
 const second = time => Math.floor(Date.parse(time) / 1000);
 
 /** A sentence of a command, with these of its times as pages show them, each once. Other times in it may be what a user wrote. */
-export function clocks(text, ...times) {
+export function localizeTimes(text, ...times) {
   const own = times.filter(Boolean).map(second);
   return text.replace(TIME, at => (own.includes(second(at)) ? clock(own.splice(own.indexOf(second(at)), 1)[0] * 1000, true) : at));
 }
 
 /** What a command printed, with its times as pages show them; not those that it repeats of its words, or gives to an option. */
-export const answerOf = (words, text) => clocks(text, ...(text.match(TIME) || []).filter(at => !words.some(each => each.includes(at))));
+export const localizeOutput = (args, text) => localizeTimes(text, ...(text.match(TIME) || []).filter(at => !args.some(each => each.includes(at))));
 
 /** The opposite of `clock`: a time that somebody typed, with its zone, so that it is the same for each server and terminal. Other text stays, such as 1h. */
-export function instant(text) {
+export function parseLocalTime(text) {
   const today = new Date(now), back = ['today', 'yesterday'].indexOf(text);
   const typed = back >= 0 ? [] : text && /^(?:(?:(\d{4})-)?(\d\d)-(\d\d)(?:[ T]+|$))?(?:(\d\d?):(\d\d)(?::(\d\d)(\.\d+)?)?)?$/.exec(text);
   if (!typed) return text;
@@ -173,12 +173,12 @@ const shapes = {
   none: () => s('rect', { x: 1, y: 5.25, width: 10, height: 1.5 }),
 };
 export const shape = kind => s('svg.shape.' + kind, { viewBox: '0 0 12 12', 'aria-hidden': 'true' }, shapes[kind]());
-export const state = (kind, ...words) => h('span.state.' + kind, {}, shape(kind), h('span', {}, ...words));
+export const state = (kind, ...args) => h('span.state.' + kind, {}, shape(kind), h('span', {}, ...args));
 
 // ---------------------------------------------------------------- commands
 
 /** A word as a shell takes it, also with quotes, line breaks and characters that a terminal would obey. */
-function word(text) {
+function shellQuote(text) {
   if (/^[\w@%+=:,./-]+$/.test(text)) return text;
   if (/^[\x20-\x7e]+$/.test(text) && text.includes("'") && !/["$`\\!]/.test(text)) return `"${text}"`;
   if (!/[\u0000-\u001f\u007f-\u009f\u200e\u200f\u202a-\u202e\u2066-\u2069]/.test(text)) return `'${text.replaceAll("'", `'\\''`)}'`;
@@ -195,11 +195,11 @@ function word(text) {
 export const option = (key, value) => (value.startsWith('-') ? [`${key}=${value}`] : [key, value]);
 
 /** What a user named, as the last words: if one begins with '-', they come after what says that no options follow. */
-export const last = (...texts) => (texts.some(text => text.startsWith('-')) ? ['--', ...texts] : texts);
+export const positional = (...texts) => (texts.some(text => text.startsWith('-')) ? ['--', ...texts] : texts);
 
-export const line = words => words.map(word).join(' ');
+export const commandLine = args => args.map(shellQuote).join(' ');
 
-export function copy(text) {
+export function copyButton(text) {
   return h('button.copy', { type: 'button', onclick: async event => {
     const button = event.currentTarget; // The one on the page: a refresh gives it the deed of another one.
     try { await navigator.clipboard.writeText(text()); button.textContent = L('Copied', '已复制'); }
@@ -212,7 +212,7 @@ export function copy(text) {
 export const quoted = text => text && L(text, h('span.quoted', {}, '命令的原话：', h('code', { lang: 'en' }, text)));
 
 /** The command that prints what is on the page. */
-export const command = (...words) => h('p.command', {}, h('code', {}, line(words)), copy(() => line(words)));
+export const command = (...args) => h('p.command', {}, h('code', {}, commandLine(args)), copyButton(() => commandLine(args)));
 
 // ---------------------------------------------------------------- tables
 
@@ -222,7 +222,7 @@ export const command = (...words) => h('p.command', {}, h('code', {}, line(words
  */
 export function table(columns, rows, label) {
   const title = c => L(c.en, c.zh), shown = columns.slice(1).filter(c => !c.less && !c.wide && !c.long && !c.acts);
-  const kind = c => (c.num ? '.num' : '') + (c.less ? '.less' : '') + (c.wide || c.long ? '.wide' : '') + (c.long ? '.long' : '') + (c.acts ? '.deeds' : '') + (shown.indexOf(c) % 3 === 0 ? '.first' : '');
+  const kind = c => (c.num ? '.num' : '') + (c.less ? '.less' : '') + (c.wide || c.long ? '.wide' : '') + (c.long ? '.long' : '') + (c.acts ? '.row-actions' : '') + (shown.indexOf(c) % 3 === 0 ? '.first' : '');
   return h('div.scroll', {}, h('table' + (columns.length < 5 ? '.few' : '') + (columns.length > 3 || columns.some(c => c.long) ? '.broad' : '') + (shown.length <= 3 ? '.brief' : '') + (shown.length === 1 && !columns.some(c => c.acts) ? '.single' : ''), { role: 'table', 'aria-label': label },
     h('thead', { role: 'rowgroup' }, h('tr', { role: 'row' }, columns.map(c => h('th' + kind(c), { role: 'columnheader', scope: 'col' }, title(c))))),
     h('tbody', { role: 'rowgroup' }, rows.map(row => h('tr', { role: 'row' }, row.map((cell, i) =>
