@@ -1,4 +1,4 @@
-// The frame around the pages: addresses, search, the dialog for actions, and the look at the cluster every few seconds.
+// The entry point: page frame, search box, keyboard shortcuts and the periodic refresh of the current page.
 
 import { get } from './api.js';
 import { L, fill, h, lang, name, s, setPreference, theme, zone } from './components.js';
@@ -11,9 +11,9 @@ import './pages.js';
 
 const REFRESH_MILLIS = 5000, LIVE_MILLIS = 2000;
 
-// ---------------------------------------------------------------- only what changed is drawn again
+// ---------------------------------------------------------------- incremental rendering
 
-/** Makes `old` look like `fresh`, and do what it does. What a person does there stays: the focus, a typed text, a scrolled list. */
+/** Patches `old` to match `fresh`, including its event handlers. The focus, typed text and scroll positions are preserved. */
 function morph(old, fresh) {
   const key = old.dataset?.key;
   if (old.nodeType !== fresh.nodeType || old.nodeName !== fresh.nodeName || key !== fresh.dataset?.key || !old.handlers !== !fresh.handlers) {
@@ -25,7 +25,7 @@ function morph(old, fresh) {
     return;
   }
   if (old.handlers) Object.assign(old.handlers, fresh.handlers);
-  if (key !== undefined) return; // The same figures, or a form that somebody may fill in.
+  if (key !== undefined) return; // An equal key means a chart with the same data, or a form that the user may be filling in.
   for (const { name: attribute } of [...old.attributes]) if (!fresh.hasAttribute(attribute)) old.removeAttribute(attribute);
   for (const { name: attribute, value } of fresh.attributes) if (old.getAttribute(attribute) !== value) old.setAttribute(attribute, value);
   const before = [...old.childNodes], after = [...fresh.childNodes];
@@ -48,7 +48,7 @@ function search() {
       else if (event.key === 'Escape') input.blur();
     },
   });
-  /** What was pasted and entered at once has no list yet. */
+  /** Opens the selected result. Searches first if the user pressed Enter before the results arrived. */
   async function go() {
     const text = input.value.trim();
     if (text !== foundFor) await suggest();
@@ -67,7 +67,7 @@ function search() {
     if (!text) return close();
     const response = await get('find', { text }).catch(() => ({}));
     if (request !== latestRequest) return;
-    // A key can be any text, a name or an id too. Ids of classic clients look like many keys.
+    // Any text can be a message key, even a name or an ID. Message IDs of remoting clients look like typical keys.
     const id = { page: 'messages', name: text }, named = each => ({ ...each, href: link(each.page, each.name) }), isMessageId = /^01[0-9A-F]{32}$/i.test(text);
     found = [...(isMessageId ? [named(id)] : []), ...(response.found || []).map(named), { ...id, href: link('messages', '', { key: text }), key: true }, ...(!isMessageId && /^[0-9A-F]{32,}$/i.test(text) ? [named(id)] : [])];
     foundFor = text;
@@ -79,7 +79,7 @@ function search() {
   return h('div.search', { role: 'search' }, input, h('kbd', { 'aria-hidden': 'true' }, '/'), list);
 }
 
-/** The load line of a ship, as on every hull. */
+/** The logo: a ship's load line mark. */
 const logo = () => s('svg.sign', { viewBox: '0 0 24 24', 'aria-hidden': 'true' }, s('circle', { cx: 12, cy: 12, r: 7 }), s('path', { d: 'M1 12h22' }));
 
 function frame(page) {
@@ -111,7 +111,7 @@ function applyPreferences() {
 
 let latestRefresh = 0, timer;
 
-/** Asks for the page's figures and shows them; the old ones stay until the new ones are there. */
+/** Loads and renders the current page. The old content stays visible until the response arrives. */
 async function refresh(focus) {
   const request = ++latestRefresh, { page, thing: resource, query } = currentRoute(), route = routes[page] || routes.unknown;
   clearTimeout(timer);
@@ -120,7 +120,7 @@ async function refresh(focus) {
   catch { fresh = routes.silent(); }
   if (request !== latestRefresh || document.querySelector('main.login')) return;
   const main = document.querySelector('main'), next = h('main', { id: 'main', tabindex: '-1' }, fresh);
-  // A list may come in another order: the focus stays on what it names, not on its place.
+  // A list may have been reordered, so the focus follows the link's target, not its position.
   const at = main.contains(document.activeElement) && document.activeElement.getAttribute('href');
   morph(main, next);
   if (at && document.activeElement.getAttribute('href') !== at) [...document.querySelectorAll('main a')].find(a => a.getAttribute('href') === at)?.focus({ preventScroll: true });
@@ -129,7 +129,7 @@ async function refresh(focus) {
   morph(document.querySelector('nav ul'), navList(page));
   morph(document.querySelector('.menu > span'), menuLabel());
   if (focus) document.querySelector('main').focus({ preventScroll: true });
-  // To search the log is much work for the cluster: a person asks for it.
+  // Searching the log is expensive, so the messages page does not refresh by default.
   const once = page === 'messages';
   if (shown.querySelector('[data-live]')) timer = setTimeout(refresh, LIVE_MILLIS);
   else if (!once || shown.querySelector('[aria-busy], [data-again]')) timer = setTimeout(refresh, REFRESH_MILLIS);

@@ -1,4 +1,4 @@
-// Charts, drawn to the width that they get. A chart with the same figures is the same chart: `data-key` says so.
+// SVG charts that adapt to the available width. `data-key` is a hash of the data, so a refresh keeps an unchanged chart.
 
 import { L, clock, h, lang, n, now, one, s, short, tick, zoneOffsetMillis } from './components.js';
 
@@ -22,10 +22,10 @@ export function chart(height, key, label, paint) {
 
 const path = points => 'M' + points.map(([x, y]) => `${x.toFixed(1)} ${y.toFixed(1)}`).join('L');
 
-/** A single point, between two gaps, is a short line. */
+/** Returns the path of a series. A single point between two gaps is drawn as a short line. */
 const stroke = run => path(run.length > 1 ? run : [run[0], [run[0][0] + 0.6, run[0][1]]]);
 
-/** Runs of points between gaps, where nothing was measured. */
+/** Splits a series at null values, which mean that nothing was measured. */
 function runs(values, place) {
   const all = [];
   let run = [];
@@ -39,8 +39,8 @@ function runs(values, place) {
 }
 
 /**
- * Small charts of a day's values, all on one scale of time: the fewest hours that hold what was measured, since a console that has just started
- * has a few minutes to show. `en` and `zh` name those hours.
+ * Sparklines for up to a day of values. All share the shortest time range that covers the measurements, because a console that has just started
+ * has only a few minutes of data. `en` and `zh` are the labels of that range.
  */
 export function sparklines(days) {
   const measured = Math.max(0, ...days.map(day => (day.some(v => v !== null) ? 1 - day.findIndex(v => v !== null) / day.length : 0)));
@@ -48,7 +48,7 @@ export function sparklines(days) {
   return { en, zh, draw: day => spark(day.slice(-day.length * hours / 24), L(`Rate over the last ${en}`, `最近 ${zh}的速率`)) };
 }
 
-/** Each value is as wide as its step. Where nothing was measured there are dots. */
+/** Draws each value one step wide. Periods without measurements are dotted. */
 function spark(values, label) {
   const top = Math.max(...values, 1), w = 96, t = 24, step = w / values.length;
   const lines = runs(values, (v, i) => [(i + 1) * step, t - 1 - (v / top) * (t - 3)]).map(run => [[run[0][0] - step, run[0][1]], ...run]);
@@ -57,11 +57,11 @@ function spark(values, label) {
     lines.map(run => [s('path.area', { d: `${path(run)}L${run.at(-1)[0]} ${t}L${run[0][0]} ${t}Z` }), s('path.line', { d: path(run) })]));
 }
 
-/** A share of something, with an optional part that matters. */
+/** A horizontal bar for a fraction between 0 and 1. `kind` is an optional CSS class. */
 export const bar = (share, label, kind = '') => s('svg.bar', { viewBox: '0 0 100 8', preserveAspectRatio: 'none', role: 'img', 'aria-label': label },
   s('rect.rail', { width: 100, height: 8 }), s('rect.part' + (kind && '.' + kind), { width: Math.max(share > 0 ? 1 : 0, Math.min(1, share) * 100), height: 8 }));
 
-/** Times for an axis, on round hours or minutes of the reader's clock. */
+/** Returns axis ticks at round hours or minutes of local time. */
 function ticks(from, to, most) {
   const steps = [1, 2, 5, 10, 15, 30, 60, 120, 180, 240, 360, 720].map(m => m * 6e4);
   const step = steps.find(each => (to - from) / each <= most) || 864e5;
@@ -117,7 +117,7 @@ export function lagChart(history, stepMillis, future, late, label) {
   });
 }
 
-/** Counts of quarters of an hour, as those of the full hours on the reader's clock: some zones are half an hour off, or three quarters. */
+/** Sums 15-minute buckets into local hours. Some time zones are offset by 30 or 45 minutes. */
 export function byHour(quarters) {
   const hours = new Map();
   for (const { from, messages } of quarters) {

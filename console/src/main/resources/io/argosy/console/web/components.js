@@ -1,11 +1,11 @@
-// What all pages are made of: text in two languages, figures, commands, tables.
-// Nothing here reads markup from data: strings only ever become text nodes.
+// Building blocks of all pages: DOM elements, bilingual text, numbers, times, commands and tables.
+// Data is never parsed as markup: strings only become text nodes.
 
-// ---------------------------------------------------------------- remembered choices
+// ---------------------------------------------------------------- preferences
 
 const storage = {
   get(key) { try { return localStorage.getItem('argosy.' + key); } catch { return null; } },
-  set(key, value) { try { localStorage.setItem('argosy.' + key, value); } catch { /* private window: forgets at its end */ } },
+  set(key, value) { try { localStorage.setItem('argosy.' + key, value); } catch { /* storage is unavailable, so the preference lasts until a reload */ } },
 };
 export let lang = storage.get('lang') || (navigator.language.startsWith('zh') ? 'zh' : 'en');
 export let theme = storage.get('theme') || 'system';
@@ -16,7 +16,7 @@ export function setPreference(what, value) {
   else theme = value;
 }
 
-/** What time it is at the server: browsers' clocks are wrong, too. */
+/** The server's time. The browser's clock may be wrong. */
 export let now = Date.now();
 export function setServerTime(millis) { now = millis; }
 
@@ -24,7 +24,7 @@ export function setServerTime(millis) { now = millis; }
 
 const SVG = 'http://www.w3.org/2000/svg';
 
-/** What a node does can be exchanged later (`node.row-actions`), when the page shows something else in its place. */
+/** Registers the handler through `node.handlers`, so that a refresh can replace it without replacing the node. */
 function listen(node, type, handler) {
   node.handlers = { ...node.handlers, [type]: handler };
   node.addEventListener(type, event => node.handlers[type](event));
@@ -55,12 +55,12 @@ export function s(what, attributes, ...children) {
   return fill(node, attributes, children);
 }
 
-// ---------------------------------------------------------------- words
+// ---------------------------------------------------------------- text
 
-/** One string in the language of the page. */
+/** Returns the text in the selected language. */
 export const L = (en, zh) => (lang === 'zh' ? zh : en);
 
-/** A sentence with places: say('{n} wait', '有 {n} 条在等待', { n: b('12') }). What is put in stays a node or text. */
+/** Fills in placeholders: say('{n} wait', '有 {n} 条在等待', { n: b('12') }). A value may be a node or a string. */
 export function say(en, zh, parts = {}) {
   return L(en, zh).split(/(\{\w+\})/).map(piece => {
     const place = /^\{(\w+)\}$/.exec(piece);
@@ -71,32 +71,32 @@ export function say(en, zh, parts = {}) {
 export const one = (count, single, several) => (count === 1 ? single : several);
 export const b = (...text) => h('b', {}, ...text);
 
-/** A name from data. Its end stays visible when room is short: that is where long names differ. Copied, it is the name. */
+/** Renders a resource name. A long name is truncated in the middle, because names often differ at the end. Copying yields the full name. */
 export function name(text, href) {
   const letters = [...text], long = letters.length > 28;
-  const cut = letters.length - (/[^\x20-\x7e]/.test(letters.slice(-12).join('')) ? 6 : 12); // Those of other scripts are twice as wide.
+  const cut = letters.length - (/[^\x20-\x7e]/.test(letters.slice(-12).join('')) ? 6 : 12); // Non-ASCII characters are assumed to be twice as wide.
   return h((href ? 'a' : 'span') + '.name' + (long ? '.cut' : ''), { href, title: text },
     long ? [h('span.head', {}, letters.slice(0, cut).join('')), h('span.tail', {}, letters.slice(cut).join(''))] : text);
 }
 
-/** Text that may break after a comma or a bracket; copied, it is what was stored. */
+/** Allows line breaks after commas and brackets without changing the text that is copied. */
 export const breakable = text => text.split(/(?<=[,;&{[])/).flatMap((piece, i) => (i ? [h('wbr'), piece] : [piece]));
 
-// ---------------------------------------------------------------- figures
+// ---------------------------------------------------------------- numbers
 
 const integerFormat = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
-/** What is not known is a dash. */
+/** Formats an integer. An unknown value is shown as a dash. */
 export const n = value => (value === null || value === undefined ? '–' : integerFormat.format(value));
 
 export const rate = value => (value === null || value === undefined ? '–' : value > 0 && value < 10 ? value.toFixed(value < 0.1 ? 2 : 1) : n(value));
 
-/** For sentences: 2.4 million, 241.8万. */
+/** Formats a large number for a sentence: 2.4 million, 241.8万. */
 export function big(value) {
   if (value < (lang === 'zh' ? 1e4 : 1e6)) return n(value);
   return new Intl.NumberFormat(lang === 'zh' ? 'zh-CN' : 'en-US', { notation: 'compact', compactDisplay: 'long', maximumSignificantDigits: lang === 'zh' ? 4 : 3 }).format(value);
 }
 
-/** For the axis of a chart. */
+/** Formats a number for a chart axis. */
 export const short = value => new Intl.NumberFormat(lang === 'zh' ? 'zh-CN' : 'en-US', { notation: 'compact', maximumSignificantDigits: 3 }).format(value);
 
 export function duration(seconds) {
@@ -112,13 +112,13 @@ export function duration(seconds) {
 
 export const gigabytes = bytes => `${n(bytes / 1e9)} GB`;
 
-// ---------------------------------------------------------------- times, shown and typed in the zone of the reader
+// ---------------------------------------------------------------- times, displayed and entered in the browser's time zone
 
 const two = value => String(Math.floor(value)).padStart(2, '0');
 const day = at => `${two(at.getMonth() + 1)}-${two(at.getDate())}`;
 const hour = (at, withSeconds) => `${two(at.getHours())}:${two(at.getMinutes())}${withSeconds ? ':' + two(at.getSeconds()) : ''}`;
 
-/** How far the reader's clock is ahead of UTC at that time. */
+/** The offset of the browser's time zone from UTC at the given time. */
 export const zoneOffsetMillis = millis => -new Date(millis).getTimezoneOffset() * 6e4;
 
 function offset(millis) {
@@ -129,41 +129,41 @@ function offset(millis) {
 /** Europe/Berlin, UTC+01:00 */
 export const zone = () => [...new Set([Intl.DateTimeFormat().resolvedOptions().timeZone, 'UTC' + (zoneOffsetMillis(now) ? offset(now) : '')])].filter(Boolean).join(', ');
 
-/** 14:20, with the day before it if that is another one, and so with the year. */
+/** Formats a time as 14:20, preceded by the date if it is not today, and by the year if it is not this year. */
 export function clock(millis, withSeconds = false) {
   const at = new Date(millis), today = new Date(now);
   const date = at.getFullYear() !== today.getFullYear() ? `${at.getFullYear()}-${day(at)} ` : day(at) !== day(today) ? `${day(at)} ` : '';
   return date + hour(at, withSeconds);
 }
 
-/** For an axis: the time, and at midnight the day. */
+/** Formats an axis label: the time, or the date at midnight. */
 export const tick = millis => (hour(new Date(millis)) === '00:00' ? day(new Date(millis)) : hour(new Date(millis)));
 
 const TIME = /(?<!--[\w-]+[ =])\b\d{4}-\d\d-\d\dT[\d:.]+Z/g;
 const second = time => Math.floor(Date.parse(time) / 1000);
 
-/** A sentence of a command, with these of its times as pages show them, each once. Other times in it may be what a user wrote. */
+/** Converts the given timestamps in a server text to local time, each once. Other timestamps may be user data and stay unchanged. */
 export function localizeTimes(text, ...times) {
   const own = times.filter(Boolean).map(second);
   return text.replace(TIME, at => (own.includes(second(at)) ? clock(own.splice(own.indexOf(second(at)), 1)[0] * 1000, true) : at));
 }
 
-/** What a command printed, with its times as pages show them; not those that it repeats of its words, or gives to an option. */
+/** Converts the timestamps in a command's output to local time, except for echoed arguments and option values. */
 export const localizeOutput = (args, text) => localizeTimes(text, ...(text.match(TIME) || []).filter(at => !args.some(each => each.includes(at))));
 
-/** The opposite of `clock`: a time that somebody typed, with its zone, so that it is the same for each server and terminal. Other text stays, such as 1h. */
+/** The inverse of `clock`: converts a typed local time to ISO 8601 with an offset. Other text, such as 1h, is returned unchanged. */
 export function parseLocalTime(text) {
   const today = new Date(now), back = ['today', 'yesterday'].indexOf(text);
   const typed = back >= 0 ? [] : text && /^(?:(?:(\d{4})-)?(\d\d)-(\d\d)(?:[ T]+|$))?(?:(\d\d?):(\d\d)(?::(\d\d)(\.\d+)?)?)?$/.exec(text);
   if (!typed) return text;
   const [, year = today.getFullYear(), month = today.getMonth() + 1, date = today.getDate(), hours = 0, minutes = 0, seconds = 0, fraction = ''] = typed;
-  // The command says what is wrong with 02-30 or 25:00.
+  // The server reports invalid values such as 02-30 or 25:00.
   if (new Date(year, month - 1, date).getMonth() !== month - 1 || hours > 23 || minutes > 59 || seconds > 59) return text;
   const at = new Date(year, month - 1, date - Math.max(0, back), hours, minutes, seconds);
   return `${at.getFullYear()}-${day(at)}T${hour(at, true)}${fraction}${offset(at)}`;
 }
 
-// ---------------------------------------------------------------- how something is: a shape, a word, then a colour
+// ---------------------------------------------------------------- status indicators: shape, label and colour
 
 const shapes = {
   wrong: () => s('path', { d: 'M4 1h4l3 3v4l-3 3H4L1 8V4z' }),
@@ -177,7 +177,7 @@ export const state = (kind, ...args) => h('span.state.' + kind, {}, shape(kind),
 
 // ---------------------------------------------------------------- commands
 
-/** A word as a shell takes it, also with quotes, line breaks and characters that a terminal would obey. */
+/** Quotes an argument for the shell, including quotes, line breaks and terminal control characters. */
 function shellQuote(text) {
   if (/^[\w@%+=:,./-]+$/.test(text)) return text;
   if (/^[\x20-\x7e]+$/.test(text) && text.includes("'") && !/["$`\\!]/.test(text)) return `"${text}"`;
@@ -191,34 +191,34 @@ function shellQuote(text) {
   return `$'${escaped.join('')}'`;
 }
 
-/** An option with what somebody typed: a value that begins with '-' must not be read as the next option. */
+/** Returns an option with a user-supplied value. A value that begins with '-' must not be parsed as the next option. */
 export const option = (key, value) => (value.startsWith('-') ? [`${key}=${value}`] : [key, value]);
 
-/** What a user named, as the last words: if one begins with '-', they come after what says that no options follow. */
+/** Returns positional arguments, preceded by '--' if one of them begins with '-'. */
 export const positional = (...texts) => (texts.some(text => text.startsWith('-')) ? ['--', ...texts] : texts);
 
 export const commandLine = args => args.map(shellQuote).join(' ');
 
 export function copyButton(text) {
   return h('button.copy', { type: 'button', onclick: async event => {
-    const button = event.currentTarget; // The one on the page: a refresh gives it the deed of another one.
+    const button = event.currentTarget; // Use the button in the document: a refresh may have moved this handler to it from a discarded node.
     try { await navigator.clipboard.writeText(text()); button.textContent = L('Copied', '已复制'); }
     catch { getSelection().selectAllChildren(button.previousElementSibling); button.textContent = L('Selected', '已选中'); }
     setTimeout(() => { button.textContent = L('Copy', '复制'); }, 1600);
   } }, L('Copy', '复制'));
 }
 
-/** Commands speak English. On a Chinese page what one said is marked as that, below the page's own sentence. */
+/** Server texts are in English. A Chinese page marks them as quotations below its own sentence. */
 export const quoted = text => text && L(text, h('span.quoted', {}, '命令的原话：', h('code', { lang: 'en' }, text)));
 
-/** The command that prints what is on the page. */
+/** Renders the CLI command that prints the same information as the page. */
 export const command = (...args) => h('p.command', {}, h('code', {}, commandLine(args)), copyButton(() => commandLine(args)));
 
 // ---------------------------------------------------------------- tables
 
 /**
- * columns: { en, zh, num, less, wide, long, acts }. A row is a list of cells. Where room is short `less` ones are left out. On a phone a row of
- * four or more, or with a `long` one, is its name and below it the figures, three to a line; where one line is enough, the titles stand once, above.
+ * columns: { en, zh, num, less, wide, long, acts }. A row is a list of cells. Narrow tables hide the `less` columns. On a phone, a row with four or
+ * more columns, or with a `long` column, becomes a block: its name, then three values per line. If one line suffices, the headers appear once.
  */
 export function table(columns, rows, label) {
   const title = c => L(c.en, c.zh), shown = columns.slice(1).filter(c => !c.less && !c.wide && !c.long && !c.acts);

@@ -16,7 +16,7 @@ function act(action) {
   const submitButton = h('button.main', {}, action.verb);
   let latestDryRun = 0, shownDryRun = 0, running = false;
   const showOutput = text => { output.textContent = text; output.hidden = !text; };
-  /** Not before its outcome shows, with the Enter key neither. */
+  /** Disables the submit button, and with it the Enter key, until the dry run's result is shown. */
   const updateSubmitButton = () => { submitButton.disabled = running || (!!action.dry && shownDryRun !== latestDryRun); };
   async function dryRun() {
     const request = ++latestDryRun;

@@ -19,7 +19,7 @@ export const figures = list => h('dl.figures.w12', {}, list.filter(Boolean).map(
 
 export const emptyPage = (title, sentence, more, cli, up) => h('div.page', {}, pageHeader({ up, title, sentence, more, cli }));
 
-/** A user may lack the right to see some: then nothing is said of all. */
+/** Returns the text for an empty result. A logged-in user may not see everything, so the second pair of texts claims less. */
 export const none = (a, en, zh, seenEn, seenZh) => (a.user ? L(seenEn, seenZh) : L(en, zh));
 
 export const noTopics = a => none(a, 'There are no topics yet.', '还没有主题。', 'There are no topics that you have permission to view.', '没有您可以查看的主题。');
@@ -29,7 +29,7 @@ export const noSubscriber = a => none(a, 'No consumer group subscribes to this t
 routes.waits = () => h('div.page', { 'aria-busy': 'true' }, h('header.head', {}, h('p.sentence.faint', {}, L('Loading …', '正在加载……'))),
   h('div.w12.blank', { 'aria-hidden': 'true' }, Array.from({ length: 8 }, () => h('i'))));
 
-/** Another try may have an answer. */
+/** Marks an error page for automatic refresh. */
 const autoRefresh = shown => { shown.setAttribute('data-again', ''); return shown; };
 
 routes.silent = () => autoRefresh(emptyPage(L('No response', '没有应答'), L('The console server is not responding.', '控制台没有应答。'),
@@ -46,13 +46,13 @@ export const noBroker = a => say('No broker has responded since {at}.', '自 {at
 const noLeader = a => a.leaderless?.length > 0 && banner(say('{g} {has} no leader.', '{g} 没有主节点。', { g: a.leaderless.join(', '), has: one(a.leaderless.length, 'has', 'have') }),
   L('Values that require a leader are shown as a dash. Other values may be stale.', '只有主节点知道的数据显示为短横线，其余数据可能已过时。'));
 
-/** What the reader must know of all figures on the page. */
+/** Returns banners that warn of stale or incomplete data. */
 const warnings = a => {
   const at = clock(a.at, true);
-  // The overview says it in its first sentence.
+  // The overview reports the outage in its summary instead.
   if (a.down) return a.needed ? [] : banner(noBroker(a), L('The values below are from that time.', '以下是当时的数据。'));
   return [
-    // Pages that list troubles have it there.
+    // Pages that list health issues report the missing leader there.
     !a.troubles && noLeader(a),
     a.problem ? banner(say('These values are from {at}. The last refresh failed:', '以下数据截至 {at}，之后未能更新：', { at }), quoted(a.problem))
       : a.now - a.at > STALE_MILLIS && banner(say('These values are from {at}.', '以下数据截至 {at}。', { at }), L('The cluster is responding slowly. A machine may be down.', '集群应答缓慢：可能有机器停机。')),
@@ -61,8 +61,8 @@ const warnings = a => {
 };
 
 /**
- * Asks, and shows what came; or says why nothing came.
- * missing: instead, if there is no such thing; form: stays if the question is refused, so that it can be put right
+ * Requests a page's data and renders it with `inside`, or renders the error.
+ * `missing` renders the page if the resource does not exist. `form` stays visible if the request is rejected, so that the user can correct it.
  */
 export async function page(path, query, title, cli, inside, missing, form) {
   const response = await get(path, query);

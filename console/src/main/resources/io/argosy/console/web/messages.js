@@ -1,4 +1,4 @@
-// Single messages: found by topic, key, time and condition; and the whole life of one.
+// The messages page: search by topic, key, time and filter, and the delivery history of one message.
 
 import { chart } from './charts.js';
 import { L, b, breakable, clock, h, localizeTimes, n, name, one, option, parseLocalTime, positional, quoted, s, say, state, table } from './components.js';
@@ -41,7 +41,7 @@ const hidden = m => L(`not shown: requires permission to ${m.lacks}`, `未显示
 
 const body = m => (m.lacks ? hidden(m) : m.body === undefined ? L('binary', '非文本') : m.body.slice(0, 300));
 
-/** The busiest topic may be another one the next time: the address keeps the one that is shown. */
+/** Stores the displayed topic in the URL, because the default (the busiest topic) may change. */
 function pinTopic(effectiveQuery) {
   if (/^#\/messages(\?|$)/.test(location.hash)) history.replaceState(null, '', link('messages', '', effectiveQuery));
 }
@@ -78,11 +78,11 @@ routes.messages = (resource, query) => (resource ? historyPage(resource) : page(
   ];
 }, null, a => searchForm(query, a.topic)));
 
-// ---------------------------------------------------------------- a key in all topics
+// ---------------------------------------------------------------- search for a key in all topics
 
 const GROUPS_SHOWN = 4;
 
-/** What needs somebody comes first. */
+/** Sort rank: states that need attention come first. */
 const severityRank = o => ['DEAD_LETTER', 'COMES_AGAIN', 'IN_WORK', 'UNREAD', 'DONE', o.state].indexOf(o.state);
 
 const isDeadLetter = m => m.topic.startsWith('%DLQ%');
@@ -95,7 +95,7 @@ function messageStatus(a, m) {
   if (isDeadLetter(m)) return [state('wrong', L('dead-lettered', '死信')), failure(m.properties.DLQ_FAILURE)];
   if (!m.outcomes) return state('none', L('unknown', '未知'));
   if (!m.outcomes.length) return state('none', none(a, 'no consumer groups', '没有消费组读取', 'no consumer groups visible to you', '您可以查看的消费组都未读取'));
-  // A line that says "and 1 more" has room for that one.
+  // Show the last group instead of "and 1 more", which takes the same space.
   const all = [...m.outcomes].sort((x, y) => severityRank(x) - severityRank(y)), rest = all.length > GROUPS_SHOWN + 1 ? all.length - GROUPS_SHOWN : 0;
   return [all.slice(0, all.length - rest).map(o => h('div', {}, h('div.became', {}, name(o.name, link('groups', o.name)), outcome(o)), failure(o.failure))),
     rest > 0 && h('a.small', { href: link('messages', m.messageId) }, L(`and ${rest} more`, `另有 ${rest} 个`))];
@@ -122,9 +122,9 @@ function keySearchPage(a, query) {
   ];
 }
 
-// ---------------------------------------------------------------- the life of one
+// ---------------------------------------------------------------- delivery history
 
-/** What happened, by the words of the command; `text` has them in English. */
+/** Chinese texts by event type. The server sends the English text in `text`. */
 const chinese = {
   STORED: e => `写入 ${e.topic}${at(e)}${replicatedText(e)}`, SENT_AGAIN: () => '客户端重复发送，只保存一次', WAITS_FOR_TIME: e => `等待投递，时间 ${clock(Date.parse(e.until), true)}${replicatedText(e)}`, WAITS_FOR_COMMIT: e => `等待事务结束${replicatedText(e)}`,
   CAME_DUE: e => `到期，写入 ${e.topic}${at(e)}`, COMMITTED: e => `事务已提交，写入 ${e.topic}${at(e)}`, WITHDRAWN: () => '已撤回或事务已回滚，不会投递',
@@ -143,19 +143,19 @@ const outcomes = {
 };
 const times = count => `${count} ${one(count, 'time', 'times')}`;
 
-/** How one consumer group stands to a message, however often that was sent back to it. */
+/** Renders a message's state in one consumer group, across all redrives. */
 const outcome = g => [outcomes[g.state]?.(g) ?? state('none', g.state), [
   g.again && g.state !== 'UNREAD' && redeliveryText(), g.wasDone && L('previously acknowledged', '此前已确认'),
   g.deadLetters > 0 && g.state !== 'DEAD_LETTER' && L(`previously dead-lettered ${times(g.deadLetters)}`, `曾 ${g.deadLetters} 次成为死信`),
 ].map(besides => besides && h('span.small', {}, besides))];
 
-/** Of a message that has no place in a queue, so that no group can read it. */
+/** Summaries for a message that is in no queue, and so is invisible to consumer groups. */
 const unqueuedTexts = {
   WAITS_FOR_TIME: () => L('This message is scheduled for later delivery.', '正在等待投递。'), WAITS_FOR_COMMIT: () => L('This message is waiting for its transaction to commit.', '正在等待事务结束。'),
   WITHDRAWN: () => L('This message will not be delivered.', '不会投递给任何消费者。'),
 };
 
-/** All attempts of a group on one line of time; a short one still shows as a tick. */
+/** Draws a consumer group's delivery attempts on a timeline. Short attempts get a minimum width. */
 function attempts(group, events, from, to) {
   const own = events.filter(e => e.group === group);
   const taken = own.map((e, i) => ({ e, next: own.slice(i + 1).find(x => x.what !== 'EXTENDED') })).filter(x => x.e.what === 'TAKEN');
@@ -167,7 +167,7 @@ function attempts(group, events, from, to) {
   });
 }
 
-/** The command ends its sentence with the failure. Here that has a line of its own, unless it is the same as the group's last one. */
+/** The event text ends with the failure. The page shows the failure on its own line, unless it repeats the group's previous one. */
 const eventText = e => (e.failure ? e.text.replace(` (${e.failure})`, '') : e.text);
 const newFailure = (e, events) => events.slice(0, events.indexOf(e)).findLast(x => x.group === e.group && x.failure)?.failure !== e.failure && failure(e.failure);
 

@@ -19,12 +19,12 @@ export const link = (page, thing, query) => `#/${page}${thing ? '/' + encodeURIC
 const badges = {};
 let user = '';
 
-/** Who has logged in, if the cluster has access control. */
+/** The logged-in user and the logout button, if the cluster has access control. */
 export const userPanel = () => user && [h('span', {}, name(user)), h('button.quiet', { type: 'button', onclick: logOut }, L('Log out', '退出'))];
 
 const count = mark => mark && h('span.count.' + mark.kind, { 'aria-label': L(`Health issues: ${mark.count}`, `${mark.count} 项需要查看`) }, shape(mark.kind), String(mark.count));
 
-/** Where the pages are behind a button, that has the marks of all. */
+/** The label of the menu button on narrow screens. Its badge sums the badges of all pages. */
 export function menuLabel() {
   const all = Object.values(badges), kind = all.some(each => each.kind === 'wrong') ? 'wrong' : 'late';
   return h('span', {}, L('Menu', '菜单'), count(all.length > 0 && { kind, count: all.reduce((sum, each) => sum + each.count, 0) }));
@@ -32,7 +32,7 @@ export function menuLabel() {
 
 export const navList = page => h('ul', {}, menuItems.map(([key, en, zh]) => h('li', {}, h('a', { href: link(key), 'aria-current': key === page ? 'page' : null }, h('span', {}, L(en, zh)), count(badges[key])))));
 
-/** For the pages: how many things need somebody, by page. */
+/** Updates the user name and each page's count of health issues from an API response. */
 export function updateNavigation(response) {
   if (user !== (response.user || '')) {
     user = response.user || '';

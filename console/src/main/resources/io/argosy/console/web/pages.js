@@ -1,4 +1,4 @@
-// The pages. Each begins with how things are, in a sentence; then the command that says the same; then figures.
+// All pages except the messages page. Each shows a one-sentence summary, the equivalent CLI command, and then the details.
 
 import { get } from './api.js';
 import { bar, byHour, histogram, lagChart, sparklines } from './charts.js';
@@ -8,7 +8,7 @@ import { figures, noBroker, noSubscriber, noTopics, none, page, pageHeader, rout
 import { link } from './navigation.js';
 import { issueLink, issueShape, issueTexts, issueTitle } from './troubles.js';
 
-// ---------------------------------------------------------------- consumer groups: their state in words
+// ---------------------------------------------------------------- consumer group states
 
 const states = {
   UNKNOWN: () => state('none', L('unknown', '未知')),
@@ -30,7 +30,7 @@ const pick = (list, places) => places.map(i => list[i]);
 
 // ---------------------------------------------------------------- overview
 
-/** What to do stands on the page that it leads to; for replicas, where no button does it, here as well. */
+/** Renders a health issue. The linked page shows the remedy. Replica issues have no action button, so their remedy is shown here too. */
 function issueItem(t) {
   const [at, resource, button] = issueLink(t), href = link(at, resource), [what, next, quotation] = issueTexts(t);
   return h('li.problem', {}, shape(issueShape(t)), h('div', {}, h('h2', {}, h('a', { href }, issueTitle(t))), h('p', {}, breakable(what), at === 'cluster' && [L(' ', ''), next], quoted(quotation))), h('div.acts', {}, h('a.button', { href }, button)));
@@ -65,7 +65,7 @@ routes[''] = () => page('overview', null, L('Overview', '概览'), ['argosy', 'c
   ];
 });
 
-// ---------------------------------------------------------------- lists in pages from the server
+// ---------------------------------------------------------------- paginated lists
 
 function listing(at, query, all, label) {
   const go = changes => link(at, '', Object.fromEntries(Object.entries({ ...Object.fromEntries(query), ...changes }).filter(([, v]) => v !== '' && v !== 0)));
@@ -81,7 +81,7 @@ function listing(at, query, all, label) {
 
 // ---------------------------------------------------------------- topics
 
-/** As commands take it. */
+/** Formats a duration in the CLI's syntax. */
 const time = millis => (millis % 864e5 === 0 ? `${millis / 864e5}d` : millis % 36e5 === 0 ? `${millis / 36e5}h` : `${millis / 1000}s`);
 
 export const produce = (topic, inOrder) => ({
@@ -99,7 +99,7 @@ const createTopic = () => ({
 
 const produceRateText = value => (value === null || value === undefined ? L('The produce rate has not been measured yet.', '写入速率尚不清楚。') : say('Producers send {rate} messages per second.', '每秒写入 {rate} 条消息。', { rate: b(rate(value)) }));
 
-/** Of groups of which none is wrong: only what was measured of all. */
+/** Summarizes consumer groups without critical issues. Returns `all` only if no group is unknown, lagging or paused. */
 const groupSummary = (a, all) => (a.unknown ? say('The lag of {n} consumer {groups} is unknown.', '有 {n} 个消费组的进度未知。', { n: b(n(a.unknown)), groups: one(a.unknown, 'group', 'groups') })
   : a.late ? say('{n} consumer {groups} {are} lagging.', '有 {n} 个消费组落后。', { n: b(n(a.late)), groups: one(a.late, 'group', 'groups'), are: one(a.late, 'is', 'are') })
     : a.paused ? say('{n} consumer {groups} {are} paused.', '有 {n} 个消费组已暂停。', { n: b(n(a.paused)), groups: one(a.paused, 'group', 'groups'), are: one(a.paused, 'is', 'are') }) : all);
@@ -115,7 +115,7 @@ routes.topics = (resource, query) => (resource ? topicPage(resource) : page('top
   ];
 }));
 
-/** Only leaders tell which topics a group reads. */
+/** Only leaders report subscriptions, so the list may be incomplete. */
 const noKnownSubscriber = a => (a.moreMayRead ? L('The consumer groups of this topic are unknown.', '哪些消费组在读取尚不清楚。') : noSubscriber(a));
 
 const topicPage = resource => page('topics/' + encodeURIComponent(resource), null, resource, ['argosy', 'topic', 'describe', ...positional(resource)], a => {
@@ -241,7 +241,7 @@ export const redriveOne = (group, topic, m) => ({
   verb: L('Redrive', '重新投递'), done: L('The message was redriven.', '已重新投递。'),
 });
 
-/** chosen: '*' for all, or the place of one reason in the list */
+/** The redrive action. `chosen` is '*' for all messages, or the index of a failure reason. */
 const redrive = (group, failureReasons, chosen) => {
   const condition = l => `DLQ_ORIGIN_TOPIC = ${literal(l.topic)} AND DLQ_REASON = ${literal(l.reason)} AND DLQ_FAILURE_KIND ${l.failureKind ? `= ${literal(l.failureKind)}` : 'IS NULL'}`;
   const cause = l => (l.failure ? stripPackage(l.failure) : reasonText(l.reason));
@@ -262,13 +262,13 @@ const reasons = {
 };
 export const reasonText = text => (Object.hasOwn(reasons, text) ? reasons[text]() : text);
 
-/** Without the package of the exception that it begins with. */
+/** Removes the Java package from a leading exception name. */
 const stripPackage = text => text.replace(/^(?:[a-z]\w*\.)+(?=[A-Z])/, '');
 
-/** What a consumer said of its failure, if it said anything. */
+/** Renders the failure text that a consumer reported, if any. */
 export const failure = text => text && h('code.failure', { dir: 'auto', title: text }, stripPackage(text));
 
-/** Each letter may have a text of its own. */
+/** Limits the table, because every dead-letter message may have a different failure text. */
 const REASONS_SHOWN = 12;
 
 routes.dead = (resource, query) => (resource ? deadLetterPage(resource) : page('dead', query, L('Dead letters', '死信'), ['argosy', 'dlq', 'list'], a => {
@@ -280,7 +280,7 @@ routes.dead = (resource, query) => (resource ? deadLetterPage(resource) : page('
   ];
 }));
 
-/** The last answer for which letters were read. That is much work for the cluster: later ones bring only numbers, until letters come or are deleted. */
+/** The last response that included dead-letter messages. Reading them is expensive, so later responses carry only counts until the queue changes. */
 let lastDeadLetters = {};
 
 const redriveSummary = f => f?.failedAgain > 0 && say('{back} redriven, {again} failed again.', '已重新投递 {back} 条，{again} 条再次失败。', { back: n(f.all - f.deadLetters), again: (f.moreFailedAgain ? L('at least ', '至少 ') : '') + n(f.failedAgain) });
@@ -307,7 +307,7 @@ const keyOf = m => m.keys?.[0] || m.messageId;
 
 const keyLink = m => name(keyOf(m), link('messages', m.messageId));
 
-/** For a dialog that decides on a message: lists do not have its body, so that is asked for now. */
+/** Loads a message body for a confirmation dialog, because list responses contain no bodies. */
 function bodyOf(m) {
   const shown = h('code.message.excerpt', { dir: 'auto' }, '…'), unknown = L('The message body could not be loaded.', '暂时无法显示消息内容。');
   get('messages/' + encodeURIComponent(m.messageId)).then(({ life }) => (!life ? unknown : life.lacks ? L(`not shown: requires permission to ${life.lacks}`, `未显示：缺少权限 ${life.lacks}`) : life.body?.slice(0, 2000) ?? L('The body is not UTF-8 text.', '内容不是文本。')), () => unknown)
@@ -329,7 +329,7 @@ routes.timers = () => page('timers', null, L('Delayed', '延时消息'), ['argos
 
 routes.transactions = () => page('transactions', null, L('Transactions', '事务'), ['argosy', 'txn', 'list'], a => {
   const list = a.list.items || [], parked = list.filter(t => t.state === 'parked').length;
-  // The list ends there; what follows is not counted.
+  // The server truncates the list at `a.most` and does not count the rest.
   const count = value => b(list.length >= a.most ? L(`${n(value)} or more`, `至少 ${n(value)}`) : n(value));
   const end = (t, commit) => () => ({
     title: commit ? say('Deliver {k} to {t}', '把 {k} 投递到 {t}', { k: keyOf(t), t: t.topic }) : say('Discard {k} instead of delivering it to {t}', '不再把 {k} 投递到 {t}', { k: keyOf(t), t: t.topic }),
@@ -347,11 +347,11 @@ routes.transactions = () => page('transactions', null, L('Transactions', '事务
   ];
 });
 
-// ---------------------------------------------------------------- what was deleted
+// ---------------------------------------------------------------- deleted topics and consumer groups
 
 const toDeleted = () => h('a.button', { href: link('deleted') }, L('Recently deleted', '最近删除'));
 
-/** kind: as the command is called, topic or group */
+/** `kind` is the CLI command: topic or group. */
 const undelete = (kind, x) => () => ({
   title: say('Restore {t}', '恢复 {t}', { t: x.name }),
   text: kind === 'topic' ? L('Restores the topic with its messages and the offsets of its consumer groups.', '连同它的消息和各消费组的进度。') : L('Restores the consumer group with its settings and offsets. Stop its consumers first.', '连同它的设置和进度。请先停止它的消费者。'),
@@ -392,7 +392,7 @@ function replicaIssue(t) {
 
 const LEFT_SHOWN = 50;
 
-/** By kind: what keeps a broker group from leaving, and how that ends. */
+/** For each kind of item that blocks the removal of a broker group: its description and the remedy. */
 const leftovers = {
   unread: x => (x.group ? [say('Messages of {t} that {g} has not read', '{g} 尚未读取的 {t} 消息', { t: name(x.topic, link('topics', x.topic)), g: name(x.group, link('groups', x.group)) }), L('Wait, or skip the messages for this consumer group.', '等待，或让该消费组跳过它们。')]
     : [say('Messages of {t}, which has no consumer group', '没有消费组读取的 {t} 消息', { t: name(x.topic, link('topics', x.topic)) }), L('Consume the messages, or delete the topic in this broker group.', '读取它们，或在此 Broker 组中删除该主题。')]),
@@ -438,7 +438,7 @@ routes.cluster = () => page('cluster', null, L('Cluster', '集群'), ['argosy', 
 const clientRole = c => (c.group ? h('span.does', {}, L('consumer in ', '消费组 '), name(c.group, link('groups', c.group)))
   : c.topics.length ? h('span.does', {}, L('produces to ', '发送到 '), name(c.topics.slice(0, 3).join(', '))) : c.type === 'producer' ? L('producer', '生产者') : '–');
 
-/** Argosy's own client has its name in its version. */
+/** The Argosy Java client includes its name in its version string. */
 const clientVersion = c => (c.clientVersion.startsWith('argosy-client/') ? c.clientVersion.replace('argosy-client/', 'Argosy ') : `${c.language} ${c.clientVersion}`);
 
 const origin = c => [clientVersion(c), c.address && L('from ', '来自 ') + c.address, c.replica && L('on replica ', '连接副本 ') + `${c.brokerGroup}/${c.replica}`].filter(Boolean).join(L(', ', '，'));

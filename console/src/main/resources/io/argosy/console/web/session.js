@@ -1,21 +1,21 @@
-// What opens the console: the token that it printed at its start, or, once the cluster has access control, the key that a user got by logging in.
-// Each tab keeps it for itself and sends it in a header: a cookie alone would go to every program on that host. Tabs of the same address tell it
-// each other, so that a link can be opened in a new one.
+// Authentication. The credential is the token that the console printed at startup or, with access control, the session key from a login.
+// Each tab stores the credential itself and sends it in a header, because a cookie alone would reach every server on that host. Tabs with the
+// same address share the credential, so that a link can be opened in a new tab.
 
 import { L, h } from './components.js';
 
-// Consoles of several clusters may be below paths of one host.
+// The consoles of several clusters may be served under different paths of one host.
 const KEY = 'argosy.token:' + location.pathname, TABS_MILLIS = 300;
 const tabs = new BroadcastChannel(KEY);
 let token = '', accepted = '', showPage = () => {}, onShared = () => {};
-try { token = sessionStorage.getItem(KEY) || ''; } catch { /* no storage: it is gone after a reload */ }
+try { token = sessionStorage.getItem(KEY) || ''; } catch { /* without storage, a reload loses the credential */ }
 
 function storeToken(text) {
   token = text;
   try { sessionStorage.setItem(KEY, text); } catch { /* as above */ }
 }
 
-/** An empty message asks for the key. One that the console has just accepted is new: what other tabs have is over. */
+/** An empty message requests the credential. A credential that the server has just accepted (`isNew`) replaces that of other tabs. */
 tabs.onmessage = ({ data }) => {
   if (!data && token) tabs.postMessage({ key: token });
   if (!data?.key || (token && !data.isNew)) return;
@@ -24,7 +24,7 @@ tabs.onmessage = ({ data }) => {
   if (wasWaiting) onShared();
 };
 
-/** @param draw shows the page of the address: as soon as the token is known, and whenever the address changes */
+/** @param draw renders the current page; called when the credential is known and whenever the URL fragment changes */
 export async function startSession(draw) {
   const given = new URLSearchParams(location.search).get('token');
   if (given) {
@@ -38,7 +38,7 @@ export async function startSession(draw) {
   showPage = onShared = draw;
   addEventListener('hashchange', event => token && draw(event));
   if (token) draw();
-  else call('overview').catch(() => token || showLogin('token')); // It says what it wants.
+  else call('overview').catch(() => token || showLogin('token')); // The 401 response says which kind of credential is required.
 }
 
 const field = (label, attributes) => h('label.field', {}, h('span', {}, label), h('input', { autocomplete: 'off', required: true, ...attributes }));
@@ -46,7 +46,7 @@ const field = (label, attributes) => h('label.field', {}, h('span', {}, label), 
 /** @param wants 'user' if the cluster has access control, else 'token' */
 function showLogin(wants) {
   storeToken('');
-  if (document.querySelector('main.login')?.dataset.wants === wants) return; // Somebody may be typing there.
+  if (document.querySelector('main.login')?.dataset.wants === wants) return; // The user may be typing in the form.
   document.title = 'Argosy';
   document.body.replaceChildren(h('main.login', { 'data-wants': wants }, h('h1', {}, 'Argosy'), ...(wants === 'user' ? loginForm() : tokenForm())));
 }
@@ -58,7 +58,7 @@ function loginForm() {
     error, h('form.tools', { onsubmit: async event => {
       event.preventDefault();
       error.textContent = '';
-      button.disabled = true; // Of two logins at once, one may bring the cookie and the other the key.
+      button.disabled = true; // With two concurrent logins, the cookie and the key could come from different sessions.
       const body = JSON.stringify(Object.fromEntries(new FormData(event.target)));
       try {
         const response = await fetch('api/login', { method: 'POST', body, headers: { 'X-Argosy-Console': 'login' } }), json = await response.json();
@@ -87,11 +87,11 @@ function tokenForm() {
     } }, field(L('Token', '令牌'), { name: 'token', autofocus: true }), h('button.main', {}, L('Open', '打开')))];
 }
 
-/** The answer of the console; none if it wants another token or user: then its page is gone. */
+/** Returns the API response. If the server requires another credential, shows the login form and never resolves. */
 export async function call(path, request) {
   const sent = token;
   const response = await fetch('api/' + path, { ...request, headers: { 'X-Argosy-Console': encodeURIComponent(sent) } }), json = await response.json();
-  // Somebody may have logged in or out meanwhile, here or in another tab. So nothing is waited for between a look at the token and what follows from it.
+  // The user may have logged in or out meanwhile, in any tab. Do not await between reading the token and acting on it.
   if (response.status === 401) {
     if (token && token !== sent) return call(path, request);
     showLogin(json.wants);

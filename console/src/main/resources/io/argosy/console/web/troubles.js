@@ -13,8 +13,8 @@ const align = '请让组内所有消费者的订阅保持一致，或为每种�
 const details = '详情见 argosy cluster status';
 
 /**
- * A title in English and in Chinese, where {t} is the thing; then what it is and what to do in Chinese. Where only the command's own sentence
- * names the server or the cause, that comes third.
+ * For each issue: the English and Chinese titles, where {t} is the affected resource, and a function that returns the Chinese description and
+ * remedy. If only the server's English text names the server or the cause, the function returns that text as a third element.
  */
 const words = {
   NO_BROKER: ['No broker{of} is responding', '{of}没有 broker 应答', () => ['消息无法收发。', `请启动 broker。已在运行的会在运维端口的 /readyz 说明它在等待什么。${details}`]],
@@ -74,12 +74,12 @@ const words = {
 
 export const issueTitle = t => say(words[t.code][0], words[t.code][1], { t: t.thing, topic: t.topic, of: t.thing && L(` of ${t.thing}`, `${t.thing} `) });
 
-/** What it is, what to do, and what is to be quoted. Lines of replicas are the command's, which begin in small letters. */
+/** Returns the description, the remedy and an optional quotation. Capitalizes the server's texts about replicas, which begin in lower case. */
 export function issueTexts(t) {
   return lang === 'zh' ? words[t.code][2](t) : [localizeTimes(t.what, t.at, t.until).replace(/^[a-z]/, first => first.toUpperCase()), t.next];
 }
 
-/** The shape of its level. */
+/** Returns the status shape for the issue's severity. */
 export const issueShape = t => (t.kind === 'note' ? 'none' : t.kind);
 
 const buttons = {
@@ -87,5 +87,5 @@ const buttons = {
   dead: () => L('View dead letters', '查看死信'), transactions: () => L('Resolve', '去处理'),
 };
 
-/** Where more of it is to be seen: page, thing, and the words of a button. */
+/** Returns the link to the issue's details: page, resource and button label. */
 export const issueLink = t => [t.page, ['groups', 'dead'].includes(t.page) ? t.thing : '', buttons[t.page](t)];
