@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Compares Argosy with other systems on this machine: starts each in turn as a cluster of three replicas, drives them
-# with the same load, again and again (A/B/A/B), and prints one table with the durability of every row.
+# Compares Argosy with other systems on this machine. Starts each system in turn as a cluster of three replicas, applies
+# the same load in alternating runs (A/B/A/B), and prints one table that includes each row's durability.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
 . "$(dirname "$0")/own-cluster.sh"
@@ -11,19 +11,19 @@ Usage: scripts/bench.sh [--against SYSTEM,...] [--rows ROW,...] [--minutes N] [-
        scripts/bench.sh --report [--dir DIR]
        scripts/bench.sh --list-rows
 
-  --against S,...      kafka, rocketmq: downloaded from Maven's repository on first use (default: none)
-  --rows R,...         of those that --list-rows prints; produce-* takes all that begin so (default: all)
-  --contestants C,...  only these, such as argosy,kafka-fsync (default: all of the systems)
-  --runs N             how often everything is measured (default 3)
-  --minutes N          shortens warm-up and counted time until it should fit; at least 4 + 8 s remain
+  --against S,...      kafka, rocketmq: downloaded from the Maven repository on first use (default: none)
+  --rows R,...         rows from --list-rows; produce-* selects all rows with that prefix (default: all)
+  --contestants C,...  run only these configurations, such as argosy,kafka-fsync (default: all of each system)
+  --runs N             repetitions of each measurement (default 3)
+  --minutes N          shorten the warm-up and measurement to fit this time, but not below 4 s and 8 s
   --warm-up S          seconds before each measurement (default 30)
-  --seconds S          quiet seconds counted (default 60)
+  --seconds S          seconds to measure, excluding disturbed intervals (default 60)
   --dir DIR            data, logs, libraries and results (default ./data/bench)
   --report             only print the table of all results so far
 
-Every measurement appends a line to DIR/results/results.jsonl. What is there already is not measured again: after an
-interruption the same command goes on; for new figures move the folder away. Slices of time in which others use more
-than 8 % of the machine don't count; "quiet n/m" says how many did.
+Each measurement appends a line to DIR/results/results.jsonl. Existing results are not measured again, so the same
+command resumes an interrupted run. For new results, move that directory away. Intervals in which other processes use
+more than 8 % of the machine are excluded; "quiet n/m" shows how many intervals were included.
 EOF
 }
 
@@ -98,7 +98,7 @@ while IFS=$'\t' read -r run system variant cluster contestant row limit argument
     number=$((number + 1))
     echo "==> $number/$total run $run: $row, $contestant ($(date +%H:%M))"
   fi
-  # A backlog is to stay, however large; all else writes more than the disk can keep.
+  # Backlog workloads must retain all messages. Every other workload writes more than the disk can hold.
   if [ "$row" = mixed ]; then export BENCH_ARGOSY_MAX_BYTES=0B; else unset BENCH_ARGOSY_MAX_BYTES; fi
   if [ "$cluster" = fresh ]; then
     stop_current
@@ -109,9 +109,9 @@ while IFS=$'\t' read -r run system variant cluster contestant row limit argument
       continue
     fi
   fi
-  # A start that failed takes what needs that cluster with it.
+  # If the cluster failed to start, skip the measurements that need it.
   [ -n "$current" ] || { failed=$((failed + 1)); continue; }
-  # RocketMQ and a long series of runs do not give disk space back: a fresh cluster does.
+  # RocketMQ and long series of runs do not release disk space, so the cluster is recreated.
   if [ "$cluster" = same ] && [ "$(du -sm "$dir/$system" 2>/dev/null | cut -f1)" -gt "${BENCH_DISK_MIB_MAX:-40000}" ]; then
     echo "    starting anew: the data takes much of the disk"
     "benchmarks/systems/$system.sh" wipe

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Breaks a cluster of its own in many ways while clients send and receive, and checks every promise.
+# Injects faults into a dedicated cluster while clients send and receive, and checks the delivery guarantees.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
 . "$(dirname "$0")/own-cluster.sh"
@@ -10,37 +10,37 @@ usage() {
 Usage: $ARGOSY_CALLER [--scenario S] [--minutes N] [--rate R] [--seed S] [--dir DIR] [--base-port PORT] [--lossy]
        $ARGOSY_CALLER --table DIR...
 
-  --scenario S      what happens to the cluster (default S2)
-                      S1   smoke: the leader is killed, frozen and cut off, and all replicas are killed
+  --scenario S      the faults to inject (default S2)
+                      S1   smoke test: the leader is killed, paused and partitioned, and all replicas are killed
                       S2   kills, pauses and partitions, of brokers and clients
-                      S3   losses of power: of the leader, of two and of all machines
-                      S4   disks that hang, fail, fill up, turn read-only or rot
-                      S5   replicas come and go while others are dead or stand still, and the log is trimmed
-                      S6   one stands still, the leader loses its power, and those two go on without the third
-                      S7   transactions and delays while clients stand still and clocks jump
-                      S8   all of S2, and disks, clocks and storms of transfers
-                      S9   releases: up, back, and mixed; needs the source tree
-                      S10  the leader dies with entries of its own, and nothing new is sent
-                      S11  how long nothing is acknowledged: kill, pause, partitions, a hung disk, a transfer
-                      S12  beyond what can be tolerated: the group must refuse, and give no wrong answer
-                      S13  message groups: consumers work long and die, messages are stuck, leaders die, a clock is wrong
-                      S14  the same order with official clients alone, Java and Node.js, and 10,000 message groups, while
+                      S3   power failures of the leader, of two machines and of all machines
+                      S4   disks that hang, fail, fill up, become read-only or corrupt data
+                      S5   membership changes while other replicas are down or paused, and the log is trimmed
+                      S6   one replica is paused, the leader loses power, and those two continue without the third
+                      S7   transactions and delayed messages while clients are paused and clocks jump
+                      S8   S2, plus disk faults, clock jumps and frequent leadership transfers
+                      S9   upgrades, rollbacks and mixed versions; needs the source tree
+                      S10  the leader fails with unreplicated entries, and nothing new is sent
+                      S11  measures write outages: kill, pause, partitions, a hung disk, a leadership transfer
+                      S12  more faults than can be tolerated: the broker group must reject requests, and never respond wrongly
+                      S13  message groups with slow and failing consumers, stuck messages, leader failures and a wrong clock
+                      S14  ordering with only RocketMQ gRPC clients (Java and Node.js) and 10,000 message groups, while
                            leaders are killed; needs the source tree
-                      S15  two broker groups: one is killed whole, for --minutes (default 1), and one is drained and removed;
-                           official Java and Node.js clients, a classic one and ours each send at --rate
-  --unread N        S15: messages that wait in the group that is drained (default 100000)
-  --max-gap MS      S15: how long a client may go without an acknowledged send while a group is dead (default 10000)
-  --minutes N       how long faults go on (default 5; 0: each once)
+                      S15  two broker groups: one is killed entirely, for --minutes (default 1), and one is drained and removed;
+                           RocketMQ gRPC clients (Java, Node.js), a remoting client and the Argosy client each send at --rate
+  --unread N        S15: unread messages in the broker group that is drained (default 100000)
+  --max-gap MS      S15: maximum time without an acknowledged send while a broker group is down (default 10000)
+  --minutes N       how long to inject faults (default 5; 0 injects each fault once)
   --rate R          messages per second (default 300)
-  --seed S          decides which fault comes when, and whom it hits (default 1)
-  --dir DIR         folder of the cluster, wiped first, and of the report (default $dir)
+  --seed S          determines the order, timing and targets of the faults (default 1)
+  --dir DIR         directory of the cluster and the report, which is wiped first (default $dir)
   --base-port PORT  name server at PORT, replica N at PORT+10*N (default 26000)
-  --lossy           within a network of its own that loses packets; skipped where the system does not allow it
-  --table DIR...    runs nothing: one table of the runs in these folders
+  --lossy           run in a network namespace that drops packets; skipped if the system does not allow that
+  --table DIR...    print one table of the runs in these directories, without running anything
 
-Our client, and from a source tree the official one as well, send messages in order, for later, in message groups, in
-transactions and together, and receive them in ten consumer groups. Exit code 0: every promise was kept, and all replicas hold the same log. 1: a
-promise was broken, or a fault had no effect; report.html tells which, and what clients saw. 2: a wrong option.
+The Argosy Java client and, in a source tree, the RocketMQ gRPC client send ordered, delayed, FIFO, transactional and atomic
+messages, and receive them in ten consumer groups. Exit codes: 0 if all guarantees held and all replicas have the same log;
+1 if a guarantee was violated or a fault had no effect (see report.html); 2 for an invalid option.
 
 Examples:
   $ARGOSY_CALLER --scenario S1 --minutes 0
@@ -70,7 +70,7 @@ while [ $# -gt 0 ]; do
     --seed) need_number "$1" 0 999999999 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     --planted) need "$1" "a fault's name" "${2:-}"; planted=$2; options+=("$1" "$2"); shift 2 ;;
     --lossy)
-      # There is no way to a repository from inside.
+      # The network namespace cannot reach a Maven repository.
       (find_chaos_classes)
       for i in "${!arguments[@]}"; do [ "${arguments[i]}" != --lossy ] || unset "arguments[i]"; done
       cd "$caller"

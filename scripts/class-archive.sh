@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Keeps the classes of servers and command line as a JVM has loaded and checked them, beside their libraries: a server then
-# starts in half the time, and its first fail-over is faster. From Java 25 on it also keeps what their methods did under
-# load, so that a server is fast sooner. Nothing depends on it: where it cannot be made, or not be used, a JVM loads its
-# classes itself. Runs a whole cluster in one process for that, on free ports of loopback and in a folder that goes again.
-# Does nothing if the archive is there.
+# Creates a JVM class archive next to the libraries of the servers and the CLI. With it, a server starts in half the time
+# and its first failover is faster. From Java 25 on, the archive also holds method profiles, which shorten the warm-up.
+# The archive is optional: if it cannot be created or used, the JVM loads classes normally.
+# The training run is a cluster in one process, on free loopback ports and in a temporary directory.
+# Does nothing if the archive exists.
 set -euo pipefail
 here=$(dirname "$(readlink -f "$0")")
 . "$here/jvm.sh"
@@ -15,11 +15,11 @@ product=${here%/*}
 archive=$product/classes.jsa failure=$product/class-archive.log maker=$product/classes.made-by
 
 find_java
-# Only a JVM of the same build takes it, and only with the libraries in this place.
+# The archive is valid only for the same JVM build and the same library path.
 made_by="$("$java" -version 2>&1)
 $product"
 
-# In a source tree, what failed is not tried again before the next build.
+# In a source tree, a failed attempt is not repeated until the next build.
 is_tried() {
   [ "$made_by" = "$(cat "$maker" 2>/dev/null)" ] &&
     { [ "$archive" -nt "$product/built" ] || { [ -f "$product/built" ] && [ "$failure" -nt "$product/built" ]; }; }
@@ -38,7 +38,7 @@ end_process() {
 trap 'end_process; rm -rf "$work"' EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM
-# Of several that start at once, one makes it and the others wait.
+# If several processes start at once, one creates the archive and the others wait.
 if command -v flock >/dev/null 2>&1; then
   exec 9>"$product/archive.lock"
   flock 9
@@ -46,7 +46,7 @@ if command -v flock >/dev/null 2>&1; then
 fi
 echo "==> loading classes ahead, once for this build and this Java (a minute or two; servers then start in half the time)"
 
-# within SECONDS COMMAND...: until it succeeds; fails when the time is over.
+# within SECONDS COMMAND...: retries the command until it succeeds. Fails after SECONDS.
 within() {
   local end=$((SECONDS + $1))
   shift
@@ -60,7 +60,8 @@ is_ready() { grep -q "is ready after" "$work/log"; }
 has_ended() { ! kill -0 "$process" 2>/dev/null; }
 is_ready_or_has_ended() { is_ready || has_ended; }
 
-# train COMMAND...: small batches, large ones and delayed messages, and both ways to read them, by that argosy command.
+# train COMMAND...: uses the given argosy command to send small batches, large batches and delayed messages, and to read
+# them in both ways.
 train() {
   "$@" produce training --count 20000 --rate 2000 --timeout 1m &&
     "$@" produce training --count 100000 --size 1KiB --timeout 1m &&
@@ -69,10 +70,10 @@ train() {
     "$@" consume training --count 140000 --quiet --timeout 1m --group training
 }
 
-# archive_classes BASE_PORT: what the process has loaded by its end, after a message was sent and received.
+# archive_classes BASE_PORT: archives the classes that the process has loaded at exit, after it has sent and received.
 archive_classes() {
   local like=archive
-  # Only the real compiler takes profiles.
+  # Profiles are collected only if the optimizing compiler is enabled.
   ! keeps_profiles || like=dev
   rm -rf "$work/data"
   : >"$work/log"
@@ -90,11 +91,11 @@ archive_classes() {
   local code=0
   wait "$process" || code=$?
   process=''
-  # Half an archive is worse than none: a JVM that maps it may die.
+  # A partly written archive can crash the JVM that maps it.
   [ "$code" = 143 ] && [ -s "$work/classes.jsa" ]
 }
 
-# Ports that neither a cluster has by default nor the tests take, which may be about to start theirs.
+# These ports are used neither by a default cluster nor by the tests, which may be about to start.
 for _ in 1 2 3; do
   if archive_classes $((11000 + RANDOM % 10 * 100)); then
     mv -f "$work/classes.jsa" "$archive"
@@ -103,7 +104,7 @@ for _ in 1 2 3; do
     exit 0
   fi
   end_process
-  # Somebody had one of the ports: others may be free.
+  # A port was in use, so try other ports.
   grep -q -- --base-port "$work/log" || break
 done
 echo "no class archive, servers start more slowly; see $failure" >&2

@@ -1,59 +1,59 @@
 #!/usr/bin/env bash
-# A local cluster on loopback: one name server and a broker group, or a further group at the name server of such a one.
+# Manages a local cluster on loopback: one name server and a broker group, or an additional broker group of such a cluster.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
 
-# These tell clients which cluster to talk to. Servers read the first one as a key of their own: it must not reach them.
+# These variables select a cluster for clients. Servers must not inherit them: they would read the first as a server setting.
 exported=("ARGOSY_ENDPOINTS=${ARGOSY_ENDPOINTS:-}" "ARGOSY_SECRET_FILE=${ARGOSY_SECRET_FILE:-}")
 unset ARGOSY_SECRET_FILE ARGOSY_ENDPOINTS
 
-# As it was called, for the commands that messages name.
+# The script's name as it was invoked, for commands suggested in messages.
 self=$0
 usage() {
   cat <<EOF
 Usage: $self COMMAND [--nodes N] [--dir DIR] [--base-port PORT] [--group NAME --beside DIR]
 
 Commands
-  start           build if needed, start everything; creates the group when all replicas are empty
-  stop [N]        orderly stop (SIGTERM) of everything, of replica N, or of "namesrv"
-  status          who runs, who leads, how far each replica is
-  profile         write the profile by which argosy finds the cluster, as start does; not if ARGOSY_PROFILE is "none"
-  leader          print the number of the leading replica; exit code 1 while there is none, or it does not answer
+  start           build if needed and start all servers; creates the broker group if all replicas are empty
+  stop [N]        gracefully stop (SIGTERM) all servers, replica N, or "namesrv"
+  status          show the running servers, the leader and each replica's progress
+  profile         write the CLI profile for this cluster, as start does, unless ARGOSY_PROFILE is "none"
+  leader          print the leader's replica number; exit code 1 if there is no leader or it does not respond
   kill N          SIGKILL replica N, or "all" replicas, or "namesrv"
   pause N         SIGSTOP replica N
   resume N        SIGCONT replica N
   restart N       stop replica N, if it runs, and start it; also "all" and "namesrv"
   logs N          show the log of replica N, or of "namesrv"
-  add N           start a new replica N, add it to the group and make it a voter once it has everything; the number of a
-                  removed replica is never used again
-  remove N        remove replica N from the group and stop it; its number is used up
-  replace N M     put the new replica M into the place of replica N, which may be gone
+  add N           start a new replica N, add it to the broker group and promote it to voter once it has caught up; the
+                  number of a removed replica cannot be reused
+  remove N        remove replica N from the broker group and stop it; its number is retired
+  replace N M     replace replica N, which may be down, with the new replica M
   wipe            delete all data of a stopped cluster
-  wipe N          delete the data of replica N, which must be stopped: started again it waits as a stranger, and
-                  since its disk is another one now, only under a new number it becomes a member: replace N M.
-                  Also what a removed replica has left, or all of them: wipe removed
+  wipe N          delete the data of replica N, which must be stopped. After a restart it is no longer a member, and
+                  can rejoin only under a new number: replace N M.
+                  Also deletes the data of a removed replica; "wipe removed" does so for all removed replicas
 
 Options
-  --nodes N         replicas of the group at its birth (default 3; fixed by the first start)
-  --wait DURATION   how long add and replace wait until the new replica has everything (default 10m)
+  --nodes N         initial number of replicas (default 3; fixed by the first start)
+  --wait DURATION   how long add and replace wait for the new replica to catch up (default 10m)
   --dir DIR         data, logs and process ids (default ./data)
   --base-port PORT  name server at PORT, replica N at PORT+10*N
                     (default: name server 8081, replicas 10911, 10921, 10931)
   --group NAME      name of the broker group (default g1; fixed by the first start)
-  --beside DIR      start a further broker group, with the name server and the secret of the cluster in DIR. Its data is in
-                    DIR-NAME, which all other commands take as --dir; its ports begin 100 after those of the group before it
+  --beside DIR      start another broker group that uses the name server and secret of the cluster in DIR. Its data is in
+                    DIR-NAME; pass that as --dir to other commands. Its ports start 100 above the previous group's
 
 Each replica uses four ports: clients at P, peers at P+1, admin at P+2, metrics and health at P+3.
 Settings for all processes can be given in the environment: see docs/reference/configuration.md (ARGOSY_...).
 
-Exit codes: 0 done, 1 failed (a start that fails stops what it started), 2 wrong usage, 5 done in part: "start" has
-stopped a replica again that was removed with "argosy raft remove"; the others run.
+Exit codes: 0 success, 1 failure (a failed start stops what it started), 2 invalid usage, 5 partial success: "start"
+stopped a replica that had been removed with "argosy raft remove", and the other replicas are running.
 EOF
 }
 
 scripts=$(cd "$(dirname "$0")" && pwd)
 here=${scripts%/*}
-# An unpacked archive, or what was built in a source tree.
+# The installation: an unpacked archive, or the build output of a source tree.
 product=$here
 [ -d "$product/lib" ] || product=$here/cli/target/argosy-cli
 . "$scripts/jvm.sh"
@@ -91,7 +91,7 @@ case $command in
     [ -z "$target" ] || { echo "$command takes no argument, not \"$target\"; see $self --help" >&2; exit 2; } ;;
 esac
 [[ $group =~ ^[A-Za-z0-9_-]*$ ]] || { echo "--group takes letters, digits, - and _, not $group" >&2; exit 2; }
-# shape_of DIR KEY: what another folder's first start has fixed.
+# shape_of DIR KEY: prints a setting that the first start of the cluster in DIR recorded.
 shape_of() { (cluster_group=g1 cluster_beside='' && . "$1/cluster.env" && echo "${!2}"); }
 if [ -n "$beside" ]; then
   [ -f "$beside/cluster.env" ] || { echo "no cluster in $beside; first: $self start --dir $beside" >&2; exit 1; }
@@ -110,7 +110,7 @@ elif [ ! -f "$dir/cluster.env" ]; then
 fi
 dir=$(cd "$dir" && pwd)
 
-# The shape of the cluster is fixed by its first start, and by what was added and removed since.
+# The cluster's topology comes from its first start and from later additions and removals.
 cluster_added='' cluster_removed='' cluster_group=g1 cluster_beside=''
 if [ -f "$dir/cluster.env" ]; then
   # shellcheck disable=SC1091
@@ -129,13 +129,13 @@ else
   cluster_group=${group:-g1}
   cluster_beside=$beside
   if [ -n "$beside" ] && [ -z "$base_port" ]; then
-    # A group keeps its line, and so its ports, while it is stopped.
+    # A stopped broker group keeps its line, and therefore its ports.
     grep -qsx -- "$group" "$beside/groups" || echo "$group" >>"$beside/groups"
     first=$(shape_of "$beside" cluster_base_port)
     cluster_base_port=$((${first:-10901} + 100 * $(grep -nx -- "$group" "$beside/groups" | cut -d: -f1)))
   fi
 fi
-# Where the name server and the secret are.
+# The directory that holds the name server and the cluster secret.
 home=${cluster_beside:-$dir}
 own_namesrv=namesrv namesrv_base_port=$cluster_base_port
 if [ -n "$cluster_beside" ]; then
@@ -153,7 +153,7 @@ esac
 namesrv_port() { echo "${namesrv_base_port:-8081}"; }
 replica_port() { if [ -n "$cluster_base_port" ]; then echo $((cluster_base_port + 10 * $1)); else echo $((10901 + 10 * $1)); fi; }
 is_removed() { case " $cluster_removed " in *" ${1:-none} "*) return 0 ;; *) return 1 ;; esac; }
-# All that have ever been, and those that are.
+# All replicas that ever existed, and the current replicas.
 all_replicas() { seq 1 "$cluster_nodes"; printf '%s\n' $cluster_added; }
 replicas() { local n; for n in $(all_replicas); do is_removed "$n" || echo "$n"; done; }
 is_replica() { case " $(replicas | tr '\n' ' ') " in *" ${1:-none} "*) return 0 ;; *) return 1 ;; esac; }
@@ -169,7 +169,7 @@ save_shape() {
 folder_of() { if [ "$1" = namesrv ]; then echo "$home"; else echo "$dir"; fi; }
 pid_file() { echo "$(folder_of "$1")/$1.pid"; }
 
-# The process id of a running server, or nothing. A stale file is ignored: the process must be one of ours.
+# Prints the process ID of a running server, or nothing. A stale PID file is ignored: the process must be an Argosy server.
 running() {
   local file pid
   file=$(pid_file "$1")
@@ -178,8 +178,8 @@ running() {
   if [ -n "$pid" ] && { tr '\0' ' ' <"/proc/$pid/cmdline"; } 2>/dev/null | grep -qF -- "$(folder_of "$1")/$1.yaml"; then echo "$pid"; fi
 }
 
-# A killed process is gone once its sockets are closed, which is later than its command line is: the main thread is a
-# zombie at once, but the sockets stay open until the last of the other threads has ended.
+# A killed process counts as gone once its sockets are closed. Its command line disappears earlier: the main thread becomes
+# a zombie immediately, but the sockets stay open until the last thread has ended.
 wait_until_gone() {
   local stat
   while read -r -a stat < <(sed 's/.*) //' "/proc/$1/stat" 2>/dev/null); do
@@ -202,7 +202,7 @@ check_target() {
   exit 2
 }
 
-# check_new N: a number that was never used, with ports of its own.
+# check_new N: checks that replica number N was never used and has its own ports.
 check_new() {
   local highest
   highest=$(all_replicas | sort -n | tail -n 1)
@@ -237,14 +237,14 @@ require_free_ports() {
   [ -z "$taken" ] || {
     echo "These ports are taken by another program:$taken" >&2
     local other=''
-    # The ports of an existing cluster are fixed: other ports need another folder.
+    # The ports of an existing cluster cannot change. Use another directory for other ports.
     if [ -f "$dir/cluster.env" ]; then other=" --dir $dir-2"; else rmdir "$dir" 2>/dev/null || true; fi
     echo "Stop it, or choose other ports: ${ARGOSY_CALLER:-$self start}$other --base-port 20000" >&2
     exit 1
   }
 }
 
-# Ports of that range are drawn for outgoing connections of any program: a replica that restarts may find its own taken.
+# Outgoing connections of any program use the ephemeral port range, so a restarting replica may find its port in use.
 warn_of_ephemeral_ports() {
   local port first last range=/proc/sys/net/ipv4/ip_local_port_range
   [ -r "$range" ] || return 0
@@ -258,10 +258,10 @@ warn_of_ephemeral_ports() {
   done
 }
 
-# The chaos tests put proxies on all links, and list their ports: proxy KEY, such as "client 1" or "peer 1 2".
+# The chaos tests put a proxy on every link and list the proxy ports. proxy KEY looks one up, such as "client 1" or "peer 1 2".
 proxy() { [ ! -f "$dir/proxies" ] || sed -n "s/^$1 //p" "$dir/proxies"; }
 
-# peer_of N: where replicas that run already reach a new one, with its other ports if that is a proxy.
+# peer_of N: the address at which running replicas reach new replica N. Includes its other ports if the address is a proxy.
 peer_of() {
   local p via
   p=$(replica_port "$1")
@@ -325,20 +325,20 @@ EOF
   done
 }
 
-# classes_of NAME: the chaos tests add classes, and run brokers of an older release.
+# classes_of NAME: the server's class path. The chaos tests add classes, and run brokers of an older release.
 classes_of() {
   case $1 in broker-*) printf '%s' "${CHAOS_RELEASE:+$CHAOS_RELEASE:}" ;; esac
   echo "$product/lib/*${CHAOS_CLASSES:+:$CHAOS_CLASSES}"
 }
 
-# launch_server NAME: starts it in the background and returns at once.
+# launch_server NAME: starts the server in the background and returns immediately.
 launch_server() {
   local name=$1 kind=${1%%-*} archive
   find_java
   archive=$(class_archive "$product")
   close_files
   mkdir -p "$dir/logs"
-  # Left by a run on a cluster of its own, which wipes it before the next; now it is somebody's.
+  # This marker lets a test run wipe the cluster. A user who starts the cluster takes it over, so the marker is removed.
   [ -n "${ARGOSY_OWN_CLUSTER:-}" ] || rm -f "$dir/own-cluster"
   # shellcheck disable=SC2046,SC2086
   setsid "$java" $(jvm_flags "$kind") ${archive:+"$archive"} \
@@ -346,19 +346,19 @@ launch_server() {
     --config "$dir/$name.yaml" >>"$dir/logs/$name.log" 2>&1 </dev/null &
   local pid=$!
   echo "$pid" >"$(pid_file "$name")"
-  # Until the new process has become the server, nothing tells it from this script.
+  # Until the child process has executed the server, it cannot be distinguished from this script.
   while [ -z "$(running "$name")" ] && kill -0 "$pid" 2>/dev/null; do sleep 0.01; done
 }
 
 main_of() {
   case $1 in
     namesrv) echo io.argosy.namesrv.NamesrvMain ;;
-    # The chaos tests run brokers on a disk that they can break.
+    # The chaos tests run brokers on a disk with fault injection.
     *) echo "${CHAOS_BROKER_MAIN:-io.argosy.broker.BrokerMain}" ;;
   esac
 }
 
-# check_configuration NAME: no server is stopped that could not start again.
+# check_configuration NAME: validates the configuration, so that no server is stopped that could not start again.
 check_configuration() {
   find_java
   local archive
@@ -379,7 +379,7 @@ ops_port_of() {
   esac
 }
 
-# http_get PORT PATH: the whole answer to a GET, or nothing.
+# http_get PORT PATH: prints the complete response to a GET request, or nothing.
 http_get() {
   exec 3<>"/dev/tcp/127.0.0.1/$1" || return 0
   printf 'GET %s HTTP/1.0\r\nHost: localhost\r\n\r\n' "$2" >&3
@@ -388,11 +388,11 @@ http_get() {
 } 2>/dev/null
 http_status() { http_get "$1" "$2" | sed -n '1s/^[^ ]* \([0-9]*\).*/\1/p'; }
 
-# unborn NAME: its store belongs to no group.
+# unborn NAME: succeeds if the replica's store does not belong to a broker group yet.
 unborn() { http_get "$(ops_port_of "$1")" /readyz | grep -q 'belongs to no group'; }
 
-# end_if_gone NAME: a group that was taken out with "argosy broker-group remove" never serves again. Other groups need the
-# name server that is in its folder.
+# end_if_gone NAME: exits if the broker group was removed with "argosy broker-group remove", because it never serves again.
+# Other broker groups may still need the name server in its directory.
 end_if_gone() {
   local n
   http_get "$(ops_port_of "$1")" /readyz | grep -q 'was removed from the cluster' || return 0
@@ -413,7 +413,7 @@ died() {
   exit 1
 }
 
-# wait_for NAME PATH SECONDS: until the server answers 200 on its health port.
+# wait_for NAME PATH SECONDS: waits until the server responds with 200 on its health port.
 wait_for() {
   local name=$1 path=$2 left=$(($3 * 20)) port
   port=$(ops_port_of "$name")
@@ -429,7 +429,7 @@ wait_for() {
   done
 }
 
-# wait_for_port NAME PORT SECONDS: until something listens there.
+# wait_for_port NAME PORT SECONDS: waits until the port accepts connections.
 wait_for_port() {
   local left=$(($3 * 20))
   while ! port_is_taken "$2"; do
@@ -441,7 +441,7 @@ wait_for_port() {
   done
 }
 
-# A first start that was interrupted and left no mark: all run, and none has anything yet.
+# Detects an interrupted first start that left no marker: all replicas are running and all are empty.
 all_unborn() {
   local n
   [ -z "$cluster_added$cluster_removed" ] || return 1
@@ -467,7 +467,7 @@ stop_server() {
   echo "$1 stopped"
 }
 
-# kill_servers NAME...: at once, as a power cut does: none outlives another.
+# kill_servers NAME...: kills the servers simultaneously, like a power failure.
 kill_servers() {
   local name pid pids='' found=''
   for name in "$@"; do
@@ -496,7 +496,7 @@ signal_server() {
   echo "$1 $3"
 }
 
-# A start that fails stops all that it started.
+# A failed start stops every process that it started.
 undo_start() {
   local code=$? name
   trap - EXIT
@@ -510,10 +510,10 @@ admin() {
   ARGOSY_SECRET_FILE="$dir/cluster.secret" ARGOSY_ENDPOINTS="127.0.0.1:$(namesrv_port)" "$scripts/argosy" "$@"
 }
 
-# raft COMMAND ...: about this folder's group, whatever others there are.
+# raft COMMAND ...: runs "argosy raft" for the broker group in this directory.
 raft() { admin raft "$@" --broker-group "$cluster_group"; }
 
-# Writes the cluster's profile, and says how commands reach it. The cluster is of use without one, too.
+# Writes the cluster's CLI profile and prints how to connect. The cluster is usable without a profile too.
 tell_the_way() {
   local written='' name argosy=${self%cluster.sh}argosy variables
   variables="export ARGOSY_ENDPOINTS=127.0.0.1:$(namesrv_port) ARGOSY_SECRET_FILE=$(printf %q "$home/cluster.secret")"
@@ -530,23 +530,23 @@ tell_the_way() {
   [ -z "$written" ] || printf "Its profile is '%s'. In the place of a profile:\n  %s\n" "$name" "$variables"
 }
 
-# The numbers that the group says are used up, with spaces; nothing if it does not answer.
+# Prints the replica numbers that the broker group has retired, separated by spaces, or nothing if it does not respond.
 retired_ids() {
   { raft status --timeout 2s -o jsonl 2>/dev/null || true; } |
     retired_in
 }
 retired_in() { sed -n 's/.*"retiredIds":\[\([0-9,]*\)\].*/\1/p' | tr ',' ' '; }
 
-# no_voter NAME: its store knows the group, and is none of its voters.
+# no_voter NAME: succeeds if the replica's store belongs to the broker group but the replica is not a voter.
 no_voter() { http_get "$(ops_port_of "$1")" /readyz | grep -q 'no voter of its group'; }
 
 found_removed='' found_learners=''
 
-# ask_who_counts: asks the group about who is $pending, and takes those out that it does not wait for. Who was removed is
-# stopped again; who was down then does not even know it. A learner is left alone: it is not ready before it is promoted.
+# ask_who_counts: drops from $pending the replicas that the broker group does not need. A removed replica is stopped again:
+# if it was down during its removal, it does not know of it. A learner keeps running, but is not ready until it is promoted.
 ask_who_counts() {
   local answer retired name still=''
-  # Without a leader it fails: then no answer counts yet.
+  # The command fails while there is no leader, and its output is then ignored.
   answer=$(raft status --timeout 2s -o jsonl 2>/dev/null) || return 0
   retired=$(retired_in <<<"$answer")
   for name in $pending; do
@@ -562,7 +562,8 @@ ask_who_counts() {
   pending=$still
 }
 
-# wait_for_route: until the name server knows the new broker group. In its first seconds it gives names away to groups that had them before.
+# wait_for_route: waits until the name server knows the new broker group. A name server that has just started reserves names
+# for their previous broker groups.
 wait_for_route() {
   for _ in $(seq 100); do
     if http_get "$(ops_port_of namesrv)" /metrics | grep -q '^argosy_namesrv_groups [1-9]'; then
@@ -572,7 +573,7 @@ wait_for_route() {
   done
 }
 
-# wait_for_members NAME...: until all are ready that the group counts on.
+# wait_for_members NAME...: waits until every replica that the broker group needs is ready.
 wait_for_members() {
   local pending=$* name still end=$((SECONDS + 60)) ask_at=$((SECONDS + 5))
   while [ -n "$pending" ]; do
@@ -598,7 +599,7 @@ wait_for_members() {
   done
 }
 
-# start_new N: starts it with nothing, if it does not run yet; it waits to be added.
+# start_new N: starts replica N with no data, unless it is running. The replica waits to be added.
 start_new() {
   local name=broker-$1 p
   if ! is_replica "$1"; then
@@ -616,8 +617,8 @@ start_new() {
   wait_for_port "$name" $(($(replica_port "$1") + 2)) 60
 }
 
-# give_up NEW CODE: after the group has refused the new replica, or no replica answered for it. One that no group knows is stopped
-# and forgotten, and its number is free again; one that may be a member goes on.
+# give_up NEW CODE: cleans up after the broker group rejected the new replica or did not respond. A replica that belongs to no
+# broker group is stopped and its number is released. A replica that may be a member keeps running.
 give_up() {
   local name=broker-$1
   if [ "$2" != 1 ] && unborn "$name"; then
@@ -632,7 +633,7 @@ give_up() {
   exit "$2"
 }
 
-# removed_from_group N: in the group it is done already.
+# removed_from_group N: the local steps for a replica that the broker group has already removed.
 removed_from_group() {
   cluster_removed="${cluster_removed:+$cluster_removed }$1"
   save_shape
@@ -666,7 +667,7 @@ case $command in
     # shellcheck disable=SC2086
     warn_of_ephemeral_ports $ports
     all_empty=yes
-    # Who was added later is a sign of life of the group.
+    # A replica that was added later shows that the broker group already exists.
     [ -z "$cluster_added" ] || all_empty=no
     for n in $(all_replicas); do if [ -e "$dir/broker-$n" ]; then all_empty=no; fi; done
     strangers=''
@@ -674,7 +675,7 @@ case $command in
       for n in $(replicas); do if [ ! -e "$dir/broker-$n" ]; then strangers="$strangers broker-$n"; fi; done
     fi
     write_configuration
-    # From the first process on: what is interrupted in between is finished by the next start.
+    # Recorded before the first process starts, so that the next start completes an interrupted one.
     if [ "$all_empty" = yes ]; then : >"$dir/bootstrap-unfinished"; fi
     trap undo_start EXIT
     trap 'exit 130' INT
@@ -730,7 +731,7 @@ case $command in
       pid=$(running "$name")
       case " $retired " in
         *" ${name#broker-} "*)
-          # By argosy raft remove, of which this script is not told.
+          # The replica was removed with "argosy raft remove", without this script.
           echo "$name: removed from the group${pid:+, process $pid}; finish it: $self remove ${name#broker-} --dir $dir"
           continue ;;
       esac
@@ -778,7 +779,7 @@ case $command in
     for t in $(targets); do stop_server "$(server_of "$t")" >/dev/null; done
     for t in $(targets); do launch_server "$(server_of "$t")"; done
     for t in $(targets); do wait_for "$(server_of "$t")" /livez 60; done
-    # Alive is sooner than reachable. Ready may be never: a restarted replica can lack a leader.
+    # Wait for the port, which opens after the process is alive. Do not wait for readiness: the replica may have no leader.
     for t in $(targets); do
       case $(server_of "$t") in
         namesrv) wait_for_port namesrv "$(namesrv_port)" 60 ;;
@@ -797,7 +798,7 @@ case $command in
     check_new "$target"
     build_if_needed
     start_new "$target"
-    # 5: no replica leads at the moment.
+    # Exit code 5 means that there is currently no leader.
     members=$(raft status --timeout 60s -o json) || [ $? = 5 ]
     # shellcheck disable=SC2046
     grep -Eq "\"replicaId\" *: *$target[^0-9]" <<<"$members" ||

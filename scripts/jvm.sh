@@ -1,11 +1,11 @@
-# Sourced by argosy and by scripts that start servers: which JVM runs them, and with which flags. For any POSIX shell.
+# Sourced by argosy and by scripts that start servers. Selects the JVM and its flags. Works in any POSIX shell.
 
-# Sets java, java_build ("17.0.15+6-Debian-1deb12u1") and java_major; returns 1 with the next step if there is none.
+# Sets java, java_build ("17.0.15+6-Debian-1deb12u1") and java_major. Prints advice and returns 1 if there is no suitable JVM.
 find_java() {
   java=java
   if [ -n "${JAVA_HOME:-}" ] && [ -x "$JAVA_HOME/bin/java" ]; then java=$JAVA_HOME/bin/java; fi
   java=$(command -v "$java") || { echo "argosy needs Java 17 or newer: install it, or point JAVA_HOME to it" >&2; return 1; }
-  # A JVM tells its build in a file beside it; to ask itself takes as long as a short command.
+  # Read the JVM's release file, because running "java -version" takes as long as a short CLI command.
   java_build='' key='' value=''
   release=$(dirname -- "$(readlink -f -- "$java")")/../release
   if [ -r "$release" ]; then
@@ -21,19 +21,19 @@ find_java() {
   fi
 }
 
-# What a server writes from now on is not for other users of the machine.
+# Makes the files that a server creates inaccessible to other users.
 close_files() {
   umask "$(printf %o $(($(umask) | 027)))"
 }
 
-# find_memory [ROOT]: sets memory_mib to what this machine, container or service has. ROOT stands for / in tests.
+# find_memory [ROOT]: sets memory_mib to the memory limit of this machine, container or service. Tests replace / with ROOT.
 find_memory() {
   memory_mib=1048576 limit='' key='' value='' group=''
   if [ -r "${1:-}/proc/meminfo" ]; then
     read -r key value limit <"${1:-}/proc/meminfo"
     memory_mib=$((value / 1024))
   fi
-  # Where the groups are not what they say, as in some containers, the limit stands at the top.
+  # In some containers the listed cgroup path does not exist, and the limit is at the root of the hierarchy.
   lower_memory "${1:-}/sys/fs/cgroup" memory.max ''
   lower_memory "${1:-}/sys/fs/cgroup/memory" memory.limit_in_bytes ''
   [ -r "${1:-}/proc/self/cgroup" ] || return 0
@@ -45,7 +45,7 @@ find_memory() {
   done <"${1:-}/proc/self/cgroup"
 }
 
-# lower_memory FOLDER FILE GROUP: to the limit of the group of processes, or of one that it is in, if that is less.
+# lower_memory FOLDER FILE GROUP: lowers memory_mib to the limit of the cgroup or of one of its ancestors.
 lower_memory() {
   group=${3%/}
   while :; do
@@ -64,7 +64,7 @@ lower_memory() {
 jvm_flags() {
   case $1 in
     broker | namesrv)
-      # Netty follows one buffer in 128 to find leaks, with two stack traces each: 8 % of the network threads' time.
+      # Netty's leak detection samples one buffer in 128, with two stack traces each. That costs 8 % of the network threads' time.
       echo "-XX:+ExitOnOutOfMemoryError -XX:+UseSerialGC -XX:MetaspaceSize=64m -Xss512k -XX:-UsePerfData" \
         "-Dio.grpc.netty.shaded.io.netty.leakDetection.level=disabled" ;;
   esac
@@ -74,25 +74,25 @@ jvm_flags() {
       if [ "$memory_mib" -ge 1920 ]; then
         echo "-Xms256m -Xmx768m -Xmn160m"
       else
-        # The state store, threads and classes need about as much as heap or network buffers.
+        # The state store, threads and classes together need about as much memory as the heap or the network buffers.
         heap=$((memory_mib * 2 / 5))
         echo "-Xms$((heap / 3))m -Xmx${heap}m -Xmn$((heap * 5 / 24))m -XX:MaxDirectMemorySize=$((heap / 2))m"
       fi
       echo "-XX:SurvivorRatio=3 -XX:MaxTenuringThreshold=3"
-      # Every message passes through the heap. Only Linux knows the flag, and only this mode needs it.
+      # Huge pages help because every message passes through the heap. The flag exists only on Linux, and only this mode needs it.
       if grep -qs '\[madvise\]' /sys/kernel/mm/transparent_hugepage/enabled; then echo "-XX:+UseTransparentHugePages"; fi
-      # Smaller compiled methods are there sooner: after a start or an election the compiler takes less from the messages.
+      # Less inlining makes compilation faster, so the compiler takes less CPU from messaging after a start or an election.
       echo "-XX:FreqInlineSize=100 -XX:MaxInlineLevel=6 -XX:InlineSmallCode=1000" ;;
     namesrv) echo "-Xms32m -Xmx128m" ;;
-    # These run for long: they want the real compiler and a heap.
+    # Long-running commands need the optimizing compiler and a larger heap.
     dev | bench | console) echo "-XX:+UseSerialGC -Xmx1g -XX:+ExitOnOutOfMemoryError" ;;
     *) echo "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx512m" ;;
   esac
-  # gRPC puts the key of each certificate into a key store in memory. To stretch its password took most of the time of a short command.
+  # gRPC puts each certificate's key into an in-memory key store. Stretching that store's password would dominate a short command.
   echo "-Dkeystore.pkcs12.keyPbeIterationCount=1"
-  # Netty and protobuf use what JDKs from 24 on warn of, and later ones will forbid.
+  # Netty and protobuf use APIs that cause warnings from JDK 24 on, and that later JDKs will forbid.
   [ "$java_major" -lt 24 ] || echo "--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow"
-  # An archive of classes that does not fit is no trouble, and standard output is not the place for it.
+  # An unusable class archive is harmless, so its warnings must not appear on standard output.
   echo "-Xlog:cds=off -Xlog:cds+dynamic=off"
   ! keeps_profiles || echo "-Xlog:aot=off"
   # Java 25 and 26 store machine code in the archive and run it without checking the CPU (JDK-8388703), so an archive
@@ -103,10 +103,10 @@ jvm_flags() {
   esac
 }
 
-# class_archive FOLDER, after find_java: the archive of classes there, if it is of this very JVM. With one of another build
-# a JVM would do without its own archive too.
+# class_archive FOLDER, after find_java: prints the flag for the class archive in FOLDER if it matches this JVM build. An
+# archive from another build would also disable the JVM's default archive.
 class_archive() {
-  # Java 25 does not start with two opinions about archives.
+  # Java 25 does not start with conflicting archive options.
   case "${JAVA_OPTS:-} ${ARGOSY_JAVA_OPTS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-}" in
     *-Xshare* | *SharedArchiveFile* | *ArchiveClassesAtExit* | *-XX:AOT*) return 0 ;;
   esac
@@ -115,16 +115,16 @@ class_archive() {
   fi
 }
 
-# new_class_archive FILE, after find_java: the flag with which a JVM writes one at its end.
+# new_class_archive FILE, after find_java: prints the flag that makes the JVM write an archive at exit.
 new_class_archive() {
   if keeps_profiles; then echo "-XX:AOTCacheOutput=$1"; else echo "-XX:ArchiveClassesAtExit=$1"; fi
 }
 
-# From Java 25 on, an archive also tells which methods were hot and what they did, so that they are compiled at once.
+# From Java 25 on, an archive also holds the profiles of hot methods, so they are compiled immediately.
 keeps_profiles() { [ "$java_major" -ge 25 ]; }
 
-# Text is UTF-8, also where the locale says something else or is not installed. A JVM reads arguments and names of files in
-# the encoding of the locale, and loses what that does not know. Sets locale_charset to the encoding of the user's locale.
+# Forces UTF-8, even if the locale has another encoding or is not installed. The JVM decodes arguments and file names in the
+# locale's encoding and loses other characters. Sets locale_charset to the encoding of the user's locale.
 speak_utf8() {
   locale_charset=$(locale charmap 2>/dev/null)
   [ "$locale_charset" != UTF-8 ] || return 0

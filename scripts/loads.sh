@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Puts heavy loads on clusters of its own, whose replicas have small heaps, and tells whether one ended or lost the lead.
+# Runs heavy workloads on dedicated clusters with small heaps, and reports whether a replica exited or lost leadership.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
 . "$(dirname "$0")/own-cluster.sh"
@@ -8,23 +8,23 @@ usage() {
   cat <<'EOF'
 Usage: scripts/loads.sh [--load NAME] [--minutes N] [--dir DIR] [--base-port PORT]
 
-  --load NAME       only this one (default: all, one after the other, each on a new cluster)
-                      redrive        20,000 dead letters go back; 5,000 queues with one message each are read
-                      orphans        2,500 open transactions of 100 kB, and no producer to ask about them
-                      ordered        100,000 messages of one message group wait for one that is held
-                      filters        eight groups with two filters each and a backlog of 800,000 messages
-                      questions      50,000 open transactions, whose producer talks to a follower
+  --load NAME       run only this workload (default: all in turn, each on a new cluster)
+                      redrive        20,000 dead-letter messages are redriven; 5,000 queues with one message each are read
+                      orphans        2,500 open transactions of 100 kB, with no producer for status checks
+                      ordered        100,000 messages of one message group wait for one that is in flight
+                      filters        eight consumer groups with two filters each and a backlog of 800,000 messages
+                      questions      50,000 open transactions, whose producer is connected to a follower
                       timers         a search through 400,000 delayed messages, 21 times
-                      subscriptions  100,000 subscriptions with conditions
-                      held           six groups hold 870,000 messages
-  --minutes N       after which a load is broken off (default 6)
-  --dir DIR         folder of the cluster, wiped first (default ./data/loads)
+                      subscriptions  100,000 subscriptions with filters
+                      held           six consumer groups have 870,000 messages in flight
+  --minutes N       time limit of each workload (default 6)
+  --dir DIR         cluster directory, which is wiped first (default ./data/loads)
   --base-port PORT  name server at PORT, replica N at PORT+10*N (default 22000)
 
-Each of the three replicas has a heap of 256 MiB. A line for each load tells how long it took, which replicas ended, how often the leader
-changed, the most heap and resident memory of each replica, and what came of the load.
+Each of the three replicas has a heap of 256 MiB. For each workload, one line shows its duration, the replicas that exited,
+the number of leader changes, each replica's peak heap and resident memory, and the result.
 
-Exit code 1 if a replica ended, a leader was deposed, or a load was not done; 2 for a wrong option.
+Exit codes: 1 if a replica exited, the leader changed or a workload did not finish; 2 for an invalid option.
 
 Examples:
   scripts/loads.sh

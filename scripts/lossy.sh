@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs a command in a network of its own, whose loopback loses packets. Needs no rights beyond user namespaces.
+# Runs a command in a network namespace whose loopback drops packets. Needs no privileges beyond user namespaces.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
 
@@ -16,12 +16,12 @@ if [ "${ARGOSY_LOSSY:-}" != inside ]; then
   ARGOSY_LOSSY=inside exec unshare -rn bash "$0" "$@"
 fi
 
-# As on a cable: large packets would count as one.
+# Use Ethernet-sized packets, because a large packet would be dropped or delivered as a whole.
 ip link set lo mtu 1500 up
 if tc qdisc add dev lo root netem loss 1% delay 1ms 2>/dev/null; then
   echo "one packet in a hundred is lost"
 elif tc qdisc add dev lo root tbf rate 200mbit burst 32kb limit 48kb 2>/dev/null; then
-  # This kernel has no netem: a router with a small buffer loses what comes too fast.
+  # This kernel has no netem. Emulate a router with a small buffer, which drops bursts.
   echo "packets that come in bursts beyond 200 Mbit/s are lost"
 else
   echo "SKIPPED: this kernel can make no packets disappear"
@@ -32,7 +32,7 @@ command=$!
 trap 'kill "$command" 2>/dev/null || true' INT TERM
 code=0
 wait "$command" || code=$?
-# A signal ends the wait before the command has stopped what it started.
+# A signal interrupts the wait before the command has stopped its child processes.
 while kill -0 "$command" 2>/dev/null; do wait "$command" || code=$?; done
 trap - INT TERM
 lost=$(tc -s qdisc show dev lo | sed -n 's/.*dropped \([0-9]*\),.*/\1/p' | head -n 1)

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Breaks one rule at a time in the production classes, in memory, and waits for the simulator or a script to notice.
+# Mutation testing: breaks one rule at a time in the production classes, in memory, and checks that a test detects it.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -7,20 +7,20 @@ usage() {
   cat <<'USAGE'
 Usage: scripts/mutants.sh [--seconds S] [--minutes M] [--resume] [--table] [WORDS...]
 
-  --seconds S   seconds of a core for each mutant, at most (default 600)
-  --minutes M   run no more seeds after so many minutes; what is not finished goes on from there with --resume. Mutants
-                that have a script are still tried (default: no limit)
-  --resume      leave out what was killed before, go on after the last seed of what was not (default: begin anew)
-  --table       run nothing, print what is known
+  --seconds S   maximum CPU seconds for each mutant (default 600)
+  --minutes M   start no more seeds after M minutes; --resume continues the unfinished mutants. Mutants that have a
+                scripted test are still tried (default: no limit)
+  --resume      skip killed mutants, and continue the others after their last seed (default: start over)
+  --table       print the recorded results without running anything
   WORDS         only mutants whose rule or description contains one of them (default: all)
 
-Prints what killed each mutant, and keeps it in raft/target/mutants.txt. A script must pass, and a seed too, without
-the mutant that it kills. Exit code 1 if a mutant survives, 2 for a wrong option or words that no mutant contains, 3 if some are
-not finished. The mutants: raft/src/test/mutants/mutants.txt
+Prints the test that killed each mutant, and records it in raft/target/mutants.txt. That scripted test or seed must pass
+without the mutant. Exit codes: 1 if a mutant survives, 2 for an invalid option or words that match no mutant, 3 if some
+mutants are unfinished. The mutants are defined in raft/src/test/mutants/mutants.txt.
 
 Examples:
   scripts/mutants.sh --seconds 60 R50          the mutants of rule R50, a minute each
-  scripts/mutants.sh --minutes 30 --resume     go on for half an hour with those that are not killed yet
+  scripts/mutants.sh --minutes 30 --resume     continue for half an hour with the mutants that are not killed yet
 USAGE
 }
 

@@ -1,5 +1,5 @@
-# Sourced by the scripts that run a cluster of their own, before they read their options; changes to the source tree.
-# What the caller's shell says of another cluster is not meant for this one, and no profile is read or written.
+# Sourced by the scripts that run a dedicated cluster, before they parse their options. Changes to the source tree's root.
+# Cluster settings in the caller's environment are ignored, and no CLI profile is read or written.
 
 caller=$PWD
 scripts=$(cd "$(dirname "$0")" && pwd)
@@ -8,26 +8,26 @@ unset ARGOSY_SECRET_FILE ARGOSY_ENDPOINTS
 export ARGOSY_PROFILE=none
 export ARGOSY_CALLER="${ARGOSY_CALLER:-scripts/${0##*/}}"
 
-# A path as the caller meant it.
+# Resolves a path against the caller's working directory.
 absolute() { case $1 in /*) echo "$1" ;; *) echo "$caller/$1" ;; esac; }
 
 refuse() { echo "$1; see $ARGOSY_CALLER --help" >&2; exit 2; }
 
-# need OPTION WHAT [VALUE]: the option's value must be there, and be none of the next option's words.
+# need OPTION WHAT [VALUE]: fails if the option's value is missing or is the next option.
 need() { [[ -n ${3:-} && $3 != --* ]] || refuse "$1 needs $2"; }
 
 # need_number OPTION MIN MAX [VALUE]
 need_number() {
   need "$1" "a number from $2 to $3" "${4:-}"
-  # Nine digits at most: what is longer is no number to the shell.
+  # At most nine digits, so that the value cannot overflow the shell's arithmetic.
   [[ $4 =~ ^(0|[1-9][0-9]{0,8})$ ]] && [ "$4" -ge "$2" ] && [ "$4" -le "$3" ] ||
     refuse "$1 takes a number from $2 to $3, not '$4'"
 }
 
 need_base_port() { need_number "$1" 1024 65400 "${2:-}"; }
 
-# require_own_folder DIR: only what an earlier run left is wiped. In the folders that these scripts choose by themselves reports
-# may be left of a cluster that was wiped.
+# require_own_folder DIR: ensures that only the data of an earlier run is wiped. A default directory of these scripts may
+# still contain the reports of a wiped cluster.
 require_own_folder() {
   case $1 in data/chaos | data/catchup | data/loads | "$caller/argosy-chaos") [ -f "$1/cluster.env" ] || return 0 ;; esac
   if [ -d "$1" ] && [ -n "$(ls -A "$1")" ] && [ ! -f "$1/own-cluster" ]; then
@@ -36,7 +36,7 @@ require_own_folder() {
   fi
 }
 
-# wipe_cluster DIR: stops and deletes what an earlier run left there, if any.
+# wipe_cluster DIR: stops and deletes the cluster that an earlier run left in DIR, if any.
 wipe_cluster() {
   [ ! -d "$1/g2" ] || wipe_cluster "$1/g2" # The second broker group of a run that has two.
   [ -f "$1/cluster.env" ] || return 0
@@ -44,7 +44,7 @@ wipe_cluster() {
   "$scripts/cluster.sh" wipe --dir "$1" >/dev/null
 }
 
-# Sets the JVM and the class path of the chaos tests; in a source tree it builds first what is to be run.
+# Sets the JVM and the class path of the chaos tests. In a source tree, builds first if necessary.
 find_chaos_classes() {
   if [ -d chaos ]; then
     chaos_classes="chaos/*:lib/*" chaos_logback=chaos/logback.xml
@@ -60,8 +60,8 @@ find_chaos_classes() {
   find_java || exit 1
 }
 
-# run_on_own_cluster DIR BASE_PORT MAIN OPTION...: clears the folder, and runs the class of the chaos tests, whose exit code is the
-# answer. Its cluster is stopped however it ends.
+# run_on_own_cluster DIR BASE_PORT MAIN OPTION...: wipes DIR, runs the chaos-tests class MAIN and returns its exit code. The
+# cluster is always stopped afterwards.
 run_on_own_cluster() {
   own_dir=$1 own_base_port=$2
   local main=$3
@@ -76,21 +76,21 @@ run_on_own_cluster() {
   trap end_own_cluster EXIT
   trap 'exit 130' INT
   trap 'exit 143' TERM
-  # The official client writes its log below the user's home.
+  # The RocketMQ gRPC client writes its log under the user's home directory.
   setsid "$java" -XX:+UseSerialGC -Xmx1g -Drocketmq.log.level=WARN -Duser.home="$(cd "$own_dir" && pwd)" \
     -Dlogback.configurationFile="$PWD/$chaos_logback" -cp "$chaos_classes" "io.argosy.chaos.$main" \
     --home "$PWD" --dir "$own_dir" --base-port "$own_base_port" "$@" &
   own_process=$!
-  # A signal ends this wait, and not that of a command in the foreground.
+  # A signal interrupts this wait, but not a command in the foreground.
   wait "$own_process"
 }
 
 end_own_cluster() {
   trap '' INT TERM
-  # With the scripts that it may be running, which would go on starting servers.
+  # Also stop the scripts that the run has started, which would otherwise continue to start servers.
   if [ -n "$own_process" ] && kill -- "-$own_process" 2>/dev/null; then
     wait "$own_process" || true
-    # A client that stands still does not hear the first signal.
+    # A suspended client does not handle the first signal.
     kill -KILL -- "-$own_process" 2>/dev/null || true
     echo "interrupted: everything that it started is stopped, and there is no result" >&2
   fi

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes packages to install Argosy from: an archive, a Debian package, an image, and a folder for Maven.
+# Builds the installation packages: an archive, a Debian package, a container image and a Maven repository.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
 
@@ -8,17 +8,17 @@ usage() {
 Usage: scripts/package.sh [--platforms LIST] [--image-base IMAGE] [--unpacked DIR]
        scripts/package.sh --maven
 
-Makes in target/packages:
-  argosy-VERSION.tar.gz        runs from any folder, with Java 17 or newer
-  argosy_VERSION.deb           with services for systemd
-  argosy-VERSION-image.tar     for "docker load" or "podman load"; made without either
+Creates in target/packages:
+  argosy-VERSION.tar.gz        runs from any directory, with Java 17 or newer
+  argosy_VERSION.deb           includes systemd services
+  argosy-VERSION-image.tar     for "docker load" or "podman load"; neither is needed to build it
   maven/                       a Maven repository with argosy-client, argosy-test and argosy-spring-boot-starter
 
-  --platforms LIST    whose native libraries go in: linux-x64, linux-arm64, macos-arm64 (default: that of this machine)
-  --image-base IMAGE  an image with Java 17 or newer, by its name or as tar://FILE (default: none; the image then gets the
-                      Java and the C library of this machine). One of Alpine must have the package libstdc++
-  --unpacked DIR      only lay out the archive's contents in DIR, which must not exist
-  --maven             only make maven/
+  --platforms LIST    native libraries to include: linux-x64, linux-arm64, macos-arm64 (default: this machine's platform)
+  --image-base IMAGE  an image with Java 17 or newer, by name or as tar://FILE (default: none; the image then gets this
+                      machine's Java and C library). An Alpine image must have the package libstdc++
+  --unpacked DIR      only write the archive's contents to DIR, which must not exist
+  --maven             only create maven/
 TEXT
 }
 
@@ -57,14 +57,14 @@ version=$(sed -n 's:^  <version>\(.*\)</version>.*:\1:p' pom.xml | head -n 1)
 jdk=$(dirname "$(dirname "$(readlink -f "$(java_of_a_jdk)")")")
 out=$PWD/target/packages
 
-# publish ARTIFACT MODULE SOURCES PACKAGE: the module's jar, with the sources of the module SOURCES and the Javadoc of its PACKAGE.
+# publish ARTIFACT MODULE SOURCES PACKAGE: publishes MODULE's jar, with the sources of module SOURCES and the Javadoc of PACKAGE.
 publish() {
-  # Without -SNAPSHOT: for such a version Maven wants metadata.
+  # Drop -SNAPSHOT, because Maven requires repository metadata for snapshot versions.
   local release=${version%-SNAPSHOT} work=$3/target/javadoc file
   local name=$out/maven/io/argosy/$1/$release/$1-$release
   mkdir -p "${name%/*}"
   cp "$2/target/$1-$version.jar" "$name.jar"
-  # Each @NAME.version@ is that property of the root POM.
+  # Replace each @NAME.version@ with that property of the root POM.
   sed -e "s/@version@/$release/" -e "$(sed -n 's:^ *<\([a-z0-9-]*\.version\)>\(.*\)</.*:s/@\1@/\2/:p' pom.xml)" \
     "packaging/src/maven/$1.xml" >"$name.pom"
   if grep '@.*@' "$name.pom" >&2; then echo "pom.xml has no such property" >&2; exit 1; fi
@@ -94,15 +94,16 @@ if [ -n "$only_maven" ]; then
 fi
 build_argosy chaos_tests_are_built
 
-# lay_out DIR CONF DATA [NATIVE]: bin, conf and lib, with those folders in the configuration. NATIVE gets the native libraries, as files.
+# lay_out DIR CONF DATA [NATIVE]: creates bin, conf and lib in DIR, configured for the directories CONF and DATA. The native
+# libraries are extracted into NATIVE.
 lay_out() {
   mkdir -p "$1/bin" "$1/conf" "$1/lib" "$1/monitoring"
   cp scripts/{argosy,jvm.sh,class-archive.sh,cluster.sh,own-cluster.sh,chaos.sh,lossy.sh,simulate.sh} "$1/bin/"
-  # What "argosy chaos run" adds to the brokers: nothing else loads it. The official client would double the size.
+  # Classes that only "argosy chaos run" loads. The RocketMQ gRPC client is omitted, because it would double the size.
   mkdir -p "$1/chaos"
   cp chaos-tests/target/argosy-chaos-tests-*.jar chaos-tests/src/main/resources/logback.xml "$1/chaos/"
   lay_out_simulator "$1/sim"
-  # All that the pages have links to.
+  # Include the files that the documentation links to.
   cp LICENSE README.md README_zh.md ARCHITECTURE.md CHANGELOG.md CONTRIBUTING.md SECURITY.md "$1/"
   cp -r docs "$1/"
   # Packages have no source code, so a link to it becomes plain text.
@@ -116,7 +117,7 @@ lay_out() {
   "$jdk/bin/java" packaging/NativeLibraries.java cli/target/argosy-cli/lib "$1/lib" "$platforms" ${4:+"$4"}
 }
 
-# lay_out_simulator DIR: what "argosy sim" runs. It lies among the tests of Raft, and needs none of their libraries.
+# lay_out_simulator DIR: copies the classes of "argosy sim". They are among Raft's test classes, but need no test library.
 lay_out_simulator() {
   local classes=raft/target/test-classes main=io/argosy/raft/sim/Campaign.class
   if [ ! -f $classes/$main ] || [ -n "$(find raft/src -name '*.java' -newer $classes/$main -print -quit)" ]; then
@@ -128,14 +129,15 @@ lay_out_simulator() {
   find "$1/classes/io" -type d -empty -delete
 }
 
-# without_musl LIB: for systems that are known to have the usual C library, which saves 7 MB.
+# without_musl LIB: removes the musl builds for systems that are known to use glibc, which saves 7 MB.
 without_musl() {
   rm -r "$1"
   mkdir "$1"
   "$jdk/bin/java" packaging/NativeLibraries.java "$archive/lib" "$1" "$(printf %s "$platforms" | sed 's/linux-[a-z0-9]*/&-glibc/g')"
 }
 
-# configuration DIR CONF DATA NEW: NEW stands before keys that would lock clients out where an update replaces the file.
+# configuration DIR CONF DATA NEW: writes the configuration files. NEW is the prefix of keys that would lock clients out if a
+# package update replaced the file.
 configuration() {
   local file
   for file in packaging/src/conf/*.yaml; do
@@ -169,7 +171,7 @@ lay_out_deb() {
   "$archive/bin/argosy" generate-completion >"$root/usr/share/bash-completion/completions/argosy"
   mkdir -p "$out/deb/control"
   cp packaging/src/deb/control/* "$out/deb/control/"
-  # Java runs everywhere; the native libraries say where this package does.
+  # The native libraries determine the package's architecture.
   case $platforms in
     linux-x64) sed -i 's/@architecture@/amd64/' "$out/deb/control/control" ;;
     linux-arm64) sed -i 's/@architecture@/arm64/' "$out/deb/control/control" ;;
@@ -177,12 +179,12 @@ lay_out_deb() {
   esac
 }
 
-# with_libraries DIR FILE...: copies programs of this machine to the same place, with the libraries that they load. Of files below
-# target/packages only the libraries: they are in the image already, or in a jar there.
+# with_libraries DIR FILE...: copies programs of this machine, and the libraries that they load, to the same paths under DIR.
+# For files under target/packages only the libraries are copied: the files are already in the image, or in one of its jars.
 with_libraries() {
   local root=$1 file
   shift
-  # ldd fails if one of them is of another platform, or loads nothing.
+  # ldd fails if a file is for another platform or loads no library.
   { printf '%s\n' "$@"; { ldd "$@" 2>/dev/null || true; } | sed -n 's:^[^/]*\(/[^ ]*\) (.*:\1:p'; } | sort -u |
     while read -r file; do
       case $file in "$out"/*) continue ;; esac
@@ -196,11 +198,11 @@ lay_out_image() {
   mkdir -p "$root/opt/argosy" "$root/tmp" "$root/var/lib/argosy"
   cp -r "$archive/." "$root/opt/argosy/"
   configuration "$root/opt/argosy/conf" conf data '# '
-  # Their scripts need more of a system than the image has.
+  # These scripts need system tools that the image lacks.
   rm -r "$root"/opt/argosy/{chaos,sim} "$root"/opt/argosy/bin/{cluster,own-cluster,class-archive,chaos,lossy,simulate}.sh
   [ -z "$image_base" ] || return 0
   without_musl "$root/opt/argosy/lib"
-  # Which modules there are depends on the JDK; native libraries are stripped only where binutils is installed.
+  # The available modules depend on the JDK. Native libraries are stripped only if binutils is installed.
   local modules=java.se module strip=--strip-java-debug-attributes
   for module in jdk.httpserver jdk.unsupported jdk.crypto.ec jdk.management jdk.naming.dns jdk.random jdk.zipfs jdk.localedata; do
     if "$jdk/bin/java" --list-modules | grep -q "^$module\(@\|$\)"; then modules=$modules,$module; fi
@@ -210,7 +212,7 @@ lay_out_image() {
   mkdir -p "$root/bin" "$root/usr/lib/locale" "$root/etc"
   with_libraries "$root" "$(command -v readlink)" "$(command -v dirname)" "$(command -v sed)" "$(command -v grep)" \
     "$(readlink -f /bin/sh)" "$root/opt/java/lib/server/libjvm.so" "$root/opt/java/lib/libzip.so" "$out/native"/*
-  # Other parts of the C library, which native libraries and the look-up of host names load later.
+  # Further parts of the C library, which native libraries and host name resolution load at run time.
   local libc part
   libc=$(dirname "$(ldd /bin/sh | sed -n 's:.*libc\.so.* => \(/[^ ]*\) .*:\1:p')")
   for part in pthread rt dl resolv nss_files nss_dns; do
@@ -225,7 +227,7 @@ lay_out_image() {
 
 lay_out_deb
 lay_out_image
-# The image is made of the folder above alone, but its plugin wants to see compiled classes.
+# The image contains only the directory above, but the Maven plugin requires compiled classes.
 mkdir -p packaging/target/classes
 echo "==> packing (the first time Maven downloads its plugins)"
 mvn -B -ntp -q -f packaging/pom.xml package "-Dimage.base=${image_base:-scratch}" "-Dimage.architecture=$architecture" \

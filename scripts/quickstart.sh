@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# From a bare machine to a running cluster: builds, starts one name server and three replicas on loopback, sends and
-# receives through the official Java client while the leader is killed, and says how to go on.
+# Builds Argosy, starts one name server and three replicas on loopback, sends and receives with the RocketMQ gRPC client
+# for Java while the leader is killed, and prints the next steps.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
-# A cluster that goes on running is the caller's, and gets a profile.
+# A cluster that keeps running gets a CLI profile, which is written with the caller's original environment.
 callers=("ARGOSY_PROFILE=${ARGOSY_PROFILE:-}" "ARGOSY_ENDPOINTS=${ARGOSY_ENDPOINTS:-}" "ARGOSY_SECRET_FILE=${ARGOSY_SECRET_FILE:-}")
 . "$(dirname "$0")/own-cluster.sh"
 
@@ -14,7 +14,7 @@ Usage: scripts/quickstart.sh [--dir DIR] [--base-port PORT] [--messages N] [--th
   --dir DIR         data, logs and process ids (default ./data)
   --base-port PORT  name server at PORT, replica N at PORT+10*N (default: 8081 and 10911, 10921, 10931)
   --messages N      how many messages to send (default 10000)
-  --then-stop       stop the cluster at the end; without it the cluster goes on running
+  --then-stop       stop the cluster at the end (default: the cluster keeps running)
 EOF
 }
 

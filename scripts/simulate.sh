@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Runs whole clusters from seeds, on virtual time, with everything failing that may fail. docs/internals/testing.md explains.
+# Runs seeded cluster simulations in virtual time, with injected faults. See docs/internals/testing.md.
 set -euo pipefail
 home=$(cd "$(dirname "$0")/.." && pwd)
 command=${ARGOSY_CALLER:-scripts/simulate.sh}
-# A package has the simulator of Raft, compiled; campaigns keep their place in the caller's folder there.
+# A package contains the compiled Raft simulator. Campaigns then store their progress under the caller's directory.
 [ -d "$home/sim/classes" ] || cd "$home"
 
 usage() {
@@ -16,42 +16,42 @@ Usage: scripts/simulate.sh [--seeds N] [--from S] [--minutes M] [--jobs J] [--re
 A campaign runs many seeds:
   --seeds N     how many seeds to run (default 1000, or no limit if --minutes is given)
   --from S      the first seed (default 1)
-  --minutes M   begin no seed after so many minutes (default: no limit)
-  --jobs J      seeds that run side by side (default 1)
-  --resume      go on after the last seed of the campaign with the same --state, --from and PLAN (default: begin at --from)
+  --minutes M   start no new seed after M minutes (default: no limit)
+  --jobs J      seeds to run in parallel (default 1)
+  --resume      continue after the last seed of the campaign with the same --state, --from and PLAN (default: start at --from)
   --twice       run each seed twice and compare the traces (default: once)
-  --dir DIR     where each campaign has a folder with its place and its failed seeds (default ./data/simulate)
+  --dir DIR     directory for each campaign's progress and failed seeds (default ./data/simulate)
 
 One seed:
-  --seed S      replay it: the last 200 events of each node in words, with the virtual time in seconds; if it fails, a
-                smaller run that fails likewise, and the command that replays it
-  --log         also what the replicas log (default: nothing)
+  --seed S      replay the seed and print each node's last 200 events, with the virtual time in seconds. If the seed
+                fails, also print a smaller run with the same failure, and the command that replays it
+  --log         also print the replicas' logs (default: off)
 
 Both:
-  --state X     what the replicas do: ledger (default), broker (the broker's state in memory), or rocksdb (the same on
-                RocksDB and in memory, compared at each read)
+  --state X     the state machine: ledger (default), broker (the broker's state in memory), or rocksdb (the broker's
+                state in both RocksDB and memory, compared at each read)
 
-With --judge the leading floor of the broker runs with clients and operators, and a judge that knows what the documents promise
-(default 300 seeds). Of each promise that is broken it tells the shortest story, with the command that tells it again:
-  --steps L     numbers of the steps that happen, with commas
-  --sums FILE   note a checksum of each seed's log there, or compare with those that are: a change of the code that should
-                change nothing leaves them as they were
+--judge simulates the broker's leader layer with clients and operators, and checks the history against the documented
+guarantees (default 300 seeds). For each violation it prints the shortest history and the command that replays it:
+  --steps L     comma-separated numbers of the steps to run
+  --sums FILE   record a checksum of each seed's log in FILE, or compare with the recorded checksums. A refactoring must
+                leave them unchanged
 
-PLAN overrules what a seed draws (default for each: the seed draws it):
+PLAN overrides parameters that the seed otherwise chooses:
   --shape five  5 voters, 60 virtual seconds, 100 requests/s, to compare the speed of the simulator
-  --voters N    replicas of the group at its birth, 1 to 7
-  --seconds N   virtual seconds of trouble
+  --voters N    initial number of replicas, 1 to 7
+  --seconds N   virtual seconds with faults
   --rate N      requests per virtual second
-  --without K   kinds of faults that are left out, with commas: LOSS, KILL, ...; a wrong one gets the list
-  --strikes L   numbers of the strikes that happen, with commas, or none
+  --without K   comma-separated kinds of faults to omit: LOSS, KILL, ...; an invalid kind prints the list
+  --strikes L   comma-separated numbers of the fault injections to run, or none
 
-A campaign runs its own seeds that failed before first. Exit code 1 if a seed fails, 2 for a wrong option.
+A campaign first reruns its previously failed seeds. Exit codes: 1 if a seed fails, 2 for an invalid option.
 
 Examples:
   scripts/simulate.sh --minutes 10                                 as many seeds from 1 on as 10 minutes allow
-  scripts/simulate.sh --minutes 10 --from 5000 --resume            go on with the campaign that began at 5000
-  scripts/simulate.sh --judge --minutes 1 --jobs 2                 does a consumer lose, miss, repeat or overtake a message?
-  scripts/simulate.sh --seed 42 --without LOSS,KILL --voters 3     one seed in words, with less trouble
+  scripts/simulate.sh --minutes 10 --from 5000 --resume            continue the campaign that started at 5000
+  scripts/simulate.sh --judge --minutes 1 --jobs 2                 check for lost, skipped, duplicated or reordered messages
+  scripts/simulate.sh --seed 42 --without LOSS,KILL --voters 3     replay one seed with fewer faults
 USAGE
 }
 

@@ -1,5 +1,5 @@
 # Sourced by simulate.sh and mutants.sh, after toolchain.sh: compiles the simulator, with visible progress.
-# Argument of both functions: the module whose tests it is run from, raft or broker.
+# Both functions take the module whose test sources contain the simulator: raft or broker.
 
 build_simulator() {
   local stamp=$1/target/test-classpath newer=none

@@ -1,4 +1,4 @@
-# Sourced by the other scripts: makes sure that JDK 17 or newer and Maven 3.8 or newer are there.
+# Sourced by the other scripts. Checks that JDK 17 or newer and Maven 3.8 or newer are installed.
 # Installs them with apt-get when root on Debian or Ubuntu; otherwise prints the command to run and stops.
 
 java_major() {
@@ -29,7 +29,7 @@ missing_tools() {
   if ! maven_is_recent; then echo -n "maven "; fi
 }
 
-# Any JDK from 17 on will do, where 17 itself is not packaged.
+# Uses the distribution's default JDK if it has no package for JDK 17.
 packaged() {
   case " $1 " in
     *" openjdk-17-jdk-headless "*)

@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
-# Tries the Maven folder as an application does, outside the checkout. Takes some minutes.
+# Tests the packaged Maven repository from an application outside the checkout. Takes several minutes.
 set -euo pipefail
 
 usage() {
   cat <<'TEXT'
 Usage: scripts/try-maven.sh [JDK...]
 
-Makes target/packages/maven, and tries it:
+Builds target/packages/maven, and then tests:
   - the project test/src/it/first with JUnit 5 and 6, with and without an older gRPC, protobuf and Guava of its own,
-    on each JDK (folders; default: the one that builds Argosy)
-  - which dependencies argosy-client brings
-  - programs that are compiled against earlier clients. These come from the history, so a shallow clone will not do
+    on each JDK (given as directories; default: the JDK that builds Argosy)
+  - the transitive dependencies of argosy-client
+  - programs compiled against earlier clients. These come from the Git history, so the clone must not be shallow
 TEXT
 }
 case ${1:-} in
@@ -35,7 +35,7 @@ fail() {
   exit 1
 }
 
-# Maven never fetches a release twice. So it gets a repository that has all of the usual one but Argosy.
+# Maven never downloads a release twice, so it gets a local repository that links to all cached artifacts except Argosy.
 mkdir -p "$work/repository/io"
 for folder in ~/.m2/repository/* ~/.m2/repository/io/*; do
   case $folder in
@@ -69,7 +69,7 @@ children=$(sed -n 's/.*"io.argosy:argosy-client:[^"]*" -> "[^:]*:\([^:]*\):.*/\1
 [ "$children" = "slf4j-api zstd-jni" ] || fail "argosy-client brings: $children"
 echo "ok  argosy-client brings: $children"
 
-# What the examples say if all went well.
+# The lines that the examples print on success.
 endings=("All tasks are done." "Everybody has everything." "Each group has what it asked for." "All orders are shipped."
   "ms: the tea is ready" "Delivered: payment-3" "The first worker is too late" "12 * 12 = 144")
 for commit in 8335428 fc4db6e 87d45687 91d7ca40; do
@@ -83,7 +83,7 @@ for commit in 8335428 fc4db6e 87d45687 91d7ca40; do
     done
     expected+=("${endings[@]}")
   fi
-  # The sources of that client stand for its jar: the compiler takes their signatures, and writes only the programs.
+  # The old client's sources replace its jar: the compiler reads their signatures and writes only the programs' classes.
   "$own_jdk/bin/javac" -implicit:none -Xprefer:source -proc:none -encoding UTF-8 -d "$old/classes" \
     -sourcepath "$old/client/src/main/java:$old/wire/src/main/java" -cp "$(cat client/target/classpath)" "${sources[@]}" \
     >"$work/log" 2>&1 || fail "compiling against $commit"
