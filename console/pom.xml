@@ -8,9 +8,14 @@
   </parent>
   <artifactId>argosy-console</artifactId>
   <name>Argosy :: console</name>
-  <description>The cluster in a browser: what the commands of argosy print, as pages</description>
+  <description>The web console, and the admin library that it shares with the CLI</description>
 
   <dependencies>
+    <dependency>
+      <groupId>io.argosy</groupId>
+      <artifactId>argosy-client-plain</artifactId>
+      <version>${project.version}</version>
+    </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>

@@ -17,15 +17,26 @@ class ArchitectureIT {
 
     /** What each module may know of ours, besides itself. */
     private static final Map<String, List<String>> ALLOWED = Map.of(
-            "proto", List.of(),
-            "server", List.of("proto", "wire"),
-            "wire", List.of("proto"),
-            "raft", List.of("proto", "wire"),
-            "client", List.of("proto", "wire"),
-            "console", List.of(),
-            "namesrv", List.of("proto", "wire", "server"),
-            "broker", List.of("proto", "wire", "server", "raft"),
-            "embedded", List.of("proto", "wire", "server", "raft", "namesrv", "broker"));
+            "proto",
+            List.of(),
+            "server",
+            List.of("proto", "wire"),
+            "wire",
+            List.of("proto"),
+            "raft",
+            List.of("proto", "wire"),
+            "client",
+            List.of("proto", "wire"),
+            "admin",
+            List.of("proto", "wire", "client"),
+            "console",
+            List.of("proto", "wire", "client", "admin"),
+            "namesrv",
+            List.of("proto", "wire", "server"),
+            "broker",
+            List.of("proto", "wire", "server", "raft"),
+            "embedded",
+            List.of("proto", "wire", "server", "raft", "namesrv", "broker"));
 
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
@@ -34,7 +45,7 @@ class ArchitectureIT {
             .importPackages("io.argosy");
 
     @ParameterizedTest
-    @ValueSource(strings = {"server", "wire", "raft", "client", "console", "namesrv", "broker", "embedded"})
+    @ValueSource(strings = {"server", "wire", "raft", "client", "admin", "console", "namesrv", "broker", "embedded"})
     void moduleKnowsOnlyWhatItMay(String module) {
         String[] forbidden = ALLOWED.keySet().stream()
                 .filter(other -> !other.equals(module))

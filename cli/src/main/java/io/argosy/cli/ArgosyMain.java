@@ -1,9 +1,9 @@
 package io.argosy.cli;
 
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.ExitCodes;
 import io.argosy.benchmarks.BenchCommand;
-import io.argosy.cli.basics.CommandFailure;
 import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.basics.ExitCodes;
 import io.argosy.cli.cluster.BrokerGroupCommand;
 import io.argosy.cli.cluster.ClusterCommand;
 import io.argosy.cli.cluster.LogCommand;

@@ -2,7 +2,7 @@ package io.argosy.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.CommandFailure;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,9 +1,8 @@
 package io.argosy.cli;
 
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.basics.ExitCodes;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.ExitCodes;
 import io.argosy.cli.connection.CommonOptions;
-import io.argosy.cli.connection.Reachability;
 import io.argosy.cli.output.Output;
 import io.argosy.client.ArgosyException;
 import java.io.PrintWriter;
@@ -26,32 +25,22 @@ final class Failures implements IExecutionExceptionHandler, IParameterExceptionH
     @Override
     public int handleExecutionException(Exception failure, CommandLine command, ParseResult parsed) throws Exception {
         PrintWriter err = command.getErr();
-        Optional<Integer> code = exitCode(failure);
-        if (code.isEmpty()) {
+        Exception converted = failure instanceof ArgosyException error
+                ? CommandFailure.of(
+                        error, CommonOptions.of(command.getCommandSpec()).map(CommonOptions::access))
+                : failure;
+        if (!(converted instanceof CommandFailure known)) {
             throw failure;
         }
-        String message = message(failure, command.getCommandSpec());
-        List<String> args = parsed.originalArgs();
-        if (wantsJson(args)) {
-            err.println(Output.error(code.get(), message));
-            return code.get();
+        if (wantsJson(parsed.originalArgs())) {
+            err.println(Output.error(known.exitCode(), known.getMessage()));
+            return known.exitCode();
         }
-        err.println("argosy: " + message);
-        if (failure instanceof CommandFailure known && known.isMissing()) {
+        err.println("argosy: " + known.getMessage());
+        if (known.isMissing()) {
             Suggestions.forMissingName(command.getCommandSpec()).ifPresent(meant -> suggest(meant, err));
         }
-        return code.get();
-    }
-
-    /** A client whose time ran out tells that; what kept it from connecting says more. */
-    private static String message(Exception failure, CommandSpec command) {
-        String message = String.valueOf(failure.getMessage());
-        if (!(failure instanceof ArgosyException.NotReachable)) {
-            return message;
-        }
-        return CommonOptions.of(command)
-                .map(options -> Reachability.explain(options, message, Reachability.LEADERLESS))
-                .orElse(message);
+        return known.exitCode();
     }
 
     private static void suggest(String meant, PrintWriter err) {
@@ -89,19 +78,6 @@ final class Failures implements IExecutionExceptionHandler, IParameterExceptionH
             }
         }
         return false;
-    }
-
-    private static Optional<Integer> exitCode(Exception failure) {
-        if (failure instanceof CommandFailure known) {
-            return Optional.of(known.exitCode());
-        }
-        if (failure instanceof ArgosyException.NotReachable) {
-            return Optional.of(ExitCodes.NOT_REACHABLE);
-        }
-        if (failure instanceof ArgosyException.Refused) {
-            return Optional.of(ExitCodes.REFUSED);
-        }
-        return failure instanceof ArgosyException ? Optional.of(ExitCodes.FAILED) : Optional.empty();
     }
 
     @Override

@@ -1,15 +1,14 @@
 package io.argosy.cli;
 
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.AdminClient.Paged;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
 import io.argosy.cli.connection.CommonOptions;
-import io.argosy.cli.connection.EachBrokerGroup;
 import io.argosy.cli.connection.MainOptions;
 import io.argosy.cli.connection.Profiles;
 import io.argosy.client.ArgosyException;
-import io.argosy.proto.v1.ListGroupsRequest;
-import io.argosy.proto.v1.ListGroupsResponse;
+import io.argosy.client.internal.BrokerGroupAdmin.ListedGroup;
+import io.argosy.proto.v1.TopicInfo;
 import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
 import java.util.List;
@@ -26,13 +25,6 @@ enum NameKind {
 
     /** A hint is not worth a longer wait. */
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
-
-    private static final Paged<ListGroupsResponse, String> GROUPS = new Paged<>(
-            (stub, after) -> stub.listGroups(
-                    ListGroupsRequest.newBuilder().setAfter(after).build()),
-            ListGroupsResponse::getGroupsList,
-            name -> name,
-            ListGroupsResponse::getMore);
 
     /** Empty unless the argument takes the name of an existing topic, consumer group or profile. */
     static Optional<NameKind> of(ArgSpec arg) {
@@ -76,14 +68,16 @@ enum NameKind {
     }
 
     private List<String> namesInCluster(CommonOptions common) {
-        try (AdminClient admin = AdminClient.open(common, TIMEOUT)) {
+        try (AdminClient admin = common.admin(TIMEOUT)) {
             return new EachBrokerGroup(warning -> {})
                             .list(
                                     admin,
                                     where -> this == GROUP
-                                            ? admin.askAll(where, GROUPS)
-                                            : admin.askAll(where, AdminClient.TOPICS).stream()
-                                                    .map(AdminClient.TOPICS.name())
+                                            ? admin.at(where).groups("", false).stream()
+                                                    .map(ListedGroup::name)
+                                                    .toList()
+                                            : admin.at(where).topics().stream()
+                                                    .map(TopicInfo::getName)
                                                     .toList(),
                                     (name, brokerGroup) -> name)
                             .stream()

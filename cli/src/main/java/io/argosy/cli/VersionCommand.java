@@ -1,6 +1,6 @@
 package io.argosy.cli;
 
-import io.argosy.cli.output.Output;
+import io.argosy.admin.format.Json;
 import io.argosy.cli.output.OutputOptions;
 import io.argosy.server.process.ServerVersion;
 import picocli.CommandLine.Command;
@@ -27,7 +27,7 @@ final class VersionCommand implements Runnable, IVersionProvider {
     public void run() {
         common.tell(
                 "Version",
-                Output.object()
+                Json.object()
                         .put("argosy", ServerVersion.current())
                         .put("java", Runtime.version().toString()),
                 "argosy " + ServerVersion.current() + " (Java " + Runtime.version() + ")");

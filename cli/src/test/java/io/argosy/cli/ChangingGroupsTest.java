@@ -3,7 +3,7 @@ package io.argosy.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.cli.basics.ExitCodes;
+import io.argosy.admin.ExitCodes;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;

@@ -6,8 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.argosy.admin.ExitCodes;
+import io.argosy.admin.format.Durations;
 import io.argosy.cli.basics.DurationConverter;
-import io.argosy.cli.basics.ExitCodes;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -392,7 +393,7 @@ final class CliContractTest {
         DurationConverter converter = new DurationConverter();
 
         for (String text : List.of("500ms", "10s", "2m", "72h")) {
-            assertThat(DurationConverter.format(converter.convert(text))).isEqualTo(text);
+            assertThat(Durations.format(converter.convert(text))).isEqualTo(text);
         }
         assertThat(converter.convert("3d")).hasHours(72);
         assertThat(converter.convert("2592000000ms")).hasDays(30);

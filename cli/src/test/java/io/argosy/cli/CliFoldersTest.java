@@ -30,10 +30,10 @@ final class CliFoldersTest {
             "topics", List.of(),
             "groups", List.of(),
             "messages", List.of("groups"),
-            "dlq", List.of("topics", "messages"),
+            "dlq", List.of(),
             "users", List.of(),
             "secrets", List.of(),
-            "cluster", List.of("users", "secrets", "groups", "dlq", "topics"),
+            "cluster", List.of("users", "secrets", "topics"),
             "profiles", List.of(),
             "servers", List.of("profiles"),
             "monitoring", List.of());

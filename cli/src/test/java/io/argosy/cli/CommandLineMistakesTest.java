@@ -2,7 +2,7 @@ package io.argosy.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.cli.basics.ExitCodes;
+import io.argosy.admin.ExitCodes;
 import io.argosy.cli.connection.CommonOptions;
 import java.time.Duration;
 import java.util.List;

@@ -7,14 +7,17 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.cli.basics.ExitCodes;
+import io.argosy.admin.ClusterAccess;
+import io.argosy.admin.ExitCodes;
+import io.argosy.admin.health.Limit;
+import io.argosy.admin.health.TroubleKind;
+import io.argosy.admin.health.TroubleKind.Page;
+import io.argosy.cli.connection.CommonOptions;
 import io.argosy.cli.connection.InProcess;
 import io.argosy.cli.connection.MainOptions;
-import io.argosy.console.Commands;
+import io.argosy.console.Backend;
+import io.argosy.console.ClusterReader;
 import io.argosy.console.Console;
-import io.argosy.console.Limit;
-import io.argosy.console.TroubleKind;
-import io.argosy.console.TroubleKind.Page;
 import io.argosy.server.ops.HttpServers;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -40,12 +43,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine.ParseResult;
 
 /**
  * Each kind of trouble reaches {@code cluster status}, {@code group explain}, the overview, the menu and the alerts.
@@ -274,7 +279,15 @@ final class EveryTroubleTest {
         cluster.show(ALL);
         MainOptions main =
                 MainOptions.of(ArgosyMain.commandLine().getCommandSpec()).orElseThrow();
-        Commands commands = new InProcess(main, cluster.options(), Optional.empty());
+        ParseResult parsed = ArgosyMain.commandLine()
+                .parseArgs(Stream.concat(Stream.of("console"), cluster.options().stream())
+                        .toArray(String[]::new));
+        ClusterAccess access = CommonOptions.of(parsed.subcommand().commandSpec())
+                .orElseThrow()
+                .access()
+                .unattended();
+        Backend commands =
+                new Backend(ClusterReader.of(access), new InProcess(main, cluster.options(), Optional.empty()));
         try (Console console = Console.start(
                 HttpServers.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "console"),
                 commands,

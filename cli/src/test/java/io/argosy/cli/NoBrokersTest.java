@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.cli.basics.ExitCodes;
+import io.argosy.admin.ExitCodes;
 import io.argosy.embedded.PortClaim;
 import io.argosy.namesrv.Namesrv;
 import java.io.IOException;

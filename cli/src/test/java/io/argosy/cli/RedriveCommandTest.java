@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.argosy.cli.basics.ExitCodes;
+import io.argosy.admin.ExitCodes;
+import io.argosy.admin.QueueReading;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
 import io.argosy.client.ReceivedMessage;
-import io.argosy.console.Commands;
 import io.argosy.proto.v1.BulkGrpc;
 import io.argosy.proto.v1.FetchRequest;
 import io.argosy.proto.v1.FetchResponse;
@@ -110,7 +110,7 @@ final class RedriveCommandTest extends GrowingCluster {
         try (ArgosyClient client = client("g1")) {
             assertThat(pulledOffsets(client, "billing", 3)).containsExactly(0L, 1L, 2L);
             assertThat(pulledOffsets(client, "mail", 3)).containsExactly(0L, 1L);
-            assertThat(pulledOffsets(client, Commands.READER_GROUP, 3)).containsExactly(0L, 1L, 2L);
+            assertThat(pulledOffsets(client, QueueReading.READER_GROUP, 3)).containsExactly(0L, 1L, 2L);
 
             assertThat(json("dlq redrive billing").get("otherGroups").toString())
                     .isEqualTo("[\"mail\"]");

@@ -2,7 +2,7 @@ package io.argosy.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.cli.basics.ExitCodes;
+import io.argosy.admin.ExitCodes;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.wire.access.SecretKeeper;
 import io.argosy.wire.auth.ClusterSecret;

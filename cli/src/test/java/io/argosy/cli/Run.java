@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.cli.connection.AtOnce;
+import io.argosy.admin.AtOnce;
 import io.argosy.embedded.DevCluster;
 import java.io.IOException;
 import java.io.PrintWriter;

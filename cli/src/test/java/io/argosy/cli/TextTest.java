@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.output.ControlCharacters;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.ControlCharacters;
 import io.argosy.cli.output.StandardOutput;
 import io.argosy.cli.output.StandardOutput.Kind;
 import java.io.ByteArrayOutputStream;
@@ -71,7 +71,7 @@ final class TextTest {
 
     private static String printed(String text, Kind kind) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        PrintWriter writer = ControlCharacters.shownOn(new StandardOutput(bytes, kind));
+        PrintWriter writer = StandardOutput.escapedOnTerminal(new StandardOutput(bytes, kind));
         writer.print(text);
         writer.flush();
         return bytes.toString(UTF_8);

@@ -1,20 +1,15 @@
 package io.argosy.client;
 
+import io.argosy.client.internal.BrokerGroupAdmin.ListedGroup;
 import io.argosy.client.internal.NewestSettings;
 import io.argosy.proto.v1.AdminGrpc;
-import io.argosy.proto.v1.ClientEnd;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.ConfigureGroupResponse;
 import io.argosy.proto.v1.DeleteGroupRequest;
 import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.DescribeGroupResponse;
-import io.argosy.proto.v1.GroupFigures;
 import io.argosy.proto.v1.IfAllFail;
-import io.argosy.proto.v1.ListClientsRequest;
-import io.argosy.proto.v1.ListClientsResponse;
-import io.argosy.proto.v1.ListGroupsRequest;
-import io.argosy.proto.v1.ListGroupsResponse;
 import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.SoughtQueue;
 import io.argosy.proto.v2.Code;
@@ -103,20 +98,14 @@ record AdminGroups(AdminScope scope) {
 
     /** Each broker group refuses for its own consumers alone, and the others would have forgotten the group by then. */
     private void requireNoConsumer(String brokerGroup, String name) {
-        ListClientsRequest.Builder request = ListClientsRequest.newBuilder().setGroup(name);
-        ListClientsResponse page;
-        do {
-            page = scope.ask(brokerGroup, AdminGrpc.getListClientsMethod(), request.build(), "listing consumers");
-            for (ClientInfo consumer : page.getClientsList()) {
-                if (consumer.getEnd() == ClientEnd.CLIENT_END_NONE) {
-                    throw new ArgosyException.Refused(
-                            "consumer group " + name + " has connected consumers, such as " + consumer.getClientId()
-                                    + "; stop them first. A killed consumer stays listed for 2 minutes",
-                            Code.PRECONDITION_FAILED_VALUE);
-                }
-                request.setAfter(consumer.getClientId());
-            }
-        } while (page.getMore());
+        List<ClientInfo> consumers = scope.at(brokerGroup, "listing consumers").connectedClients(name);
+        if (!consumers.isEmpty()) {
+            throw new ArgosyException.Refused(
+                    "consumer group " + name + " has connected consumers, such as "
+                            + consumers.get(0).getClientId()
+                            + "; stop them first. A killed consumer stays listed for 2 minutes",
+                    Code.PRECONDITION_FAILED_VALUE);
+        }
     }
 
     Optional<GroupDescription> describe(String name) {
@@ -137,19 +126,13 @@ record AdminGroups(AdminScope scope) {
     List<GroupLag> list() {
         Map<String, GroupLag> all = new TreeMap<>();
         for (String brokerGroup : scope.brokerGroups()) {
-            ListGroupsRequest.Builder request = ListGroupsRequest.newBuilder().setFigures(true);
-            ListGroupsResponse page;
-            do {
-                page = scope.ask(
-                        brokerGroup, AdminGrpc.getListGroupsMethod(), request.build(), "listing consumer groups");
-                for (GroupFigures group : page.getFiguresList()) {
-                    // Those only remember which dead letters have gone back.
-                    if (!group.getName().startsWith(ResourceNames.REDRIVE_PREFIX)) {
-                        all.merge(group.getName(), GroupLag.of(group), GroupLag::plus);
-                    }
-                    request.setAfter(group.getName());
+            for (ListedGroup group :
+                    scope.at(brokerGroup, "listing consumer groups").groups("", true)) {
+                // Redrive groups are internal: they only track which dead-letter messages were redriven.
+                if (!group.name().startsWith(ResourceNames.REDRIVE_PREFIX)) {
+                    all.merge(group.name(), GroupLag.of(group.figures().orElseThrow()), GroupLag::plus);
                 }
-            } while (page.getMore());
+            }
         }
         return List.copyOf(all.values());
     }

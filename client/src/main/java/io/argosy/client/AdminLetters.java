@@ -1,6 +1,7 @@
 package io.argosy.client;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.client.internal.BrokerGroupAdmin;
 import io.argosy.client.internal.LettersLeft;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.DeadLetter;
@@ -10,12 +11,10 @@ import io.argosy.proto.v1.FoundMessage;
 import io.argosy.proto.v1.ListDeadLettersRequest;
 import io.argosy.proto.v1.ListDeadLettersResponse;
 import io.argosy.proto.v1.RedriveRequest;
-import io.argosy.proto.v1.RedriveResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.FilterType;
 import io.argosy.wire.name.ResourceNames;
-import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -24,9 +23,6 @@ import java.util.Set;
 
 /** What {@link ArgosyAdmin} does with the dead letters of one consumer group that a filter wants. */
 record AdminLetters(AdminScope scope, String group, Filter filter) {
-
-    /** The most that a broker takes. */
-    private static final int REDRIVE_AT_ONCE = 100;
 
     private record Place(int queueId, long offset) {}
 
@@ -111,33 +107,20 @@ record AdminLetters(AdminScope scope, String group, Filter filter) {
         return new DeliveredMessage(message.build(), brokerGroup);
     }
 
-    /** @param method {@code Redrive} or {@code RedriveToGroup} */
-    long redrive(MethodDescriptor<RedriveRequest, RedriveResponse> method) {
+    long redrive(boolean onlyToGroup) {
+        RedriveRequest template = RedriveRequest.newBuilder().setGroup(group).build();
         List<String> brokerGroups = scope.brokerGroups();
         long moved = 0;
         for (String brokerGroup : brokerGroups) {
             LettersLeft left =
                     new LettersLeft((queueId, from) -> page(brokerGroup, queueId, from), LettersLeft.IN_ORDER_MAX);
             for (List<DeadLetter> next = left.next(); !next.isEmpty(); next = left.next()) {
-                moved += redrive(method, brokerGroup, next);
+                moved += scope.at(brokerGroup, "redriving dead letters of " + group)
+                        .redrive(template, onlyToGroup, next, BrokerGroupAdmin.REDRIVE_BATCH_MAX, sent -> {});
             }
         }
         if (moved == 0) {
             requireGroup(brokerGroups);
-        }
-        return moved;
-    }
-
-    private long redrive(
-            MethodDescriptor<RedriveRequest, RedriveResponse> method, String brokerGroup, List<DeadLetter> letters) {
-        long moved = 0;
-        for (int first = 0; first < letters.size(); first += REDRIVE_AT_ONCE) {
-            RedriveRequest request = RedriveRequest.newBuilder()
-                    .setGroup(group)
-                    .addAllLetters(letters.subList(first, Math.min(letters.size(), first + REDRIVE_AT_ONCE)))
-                    .build();
-            moved += scope.ask(brokerGroup, method, request, "redriving dead letters of " + group)
-                    .getMoved();
         }
         return moved;
     }
@@ -154,11 +137,8 @@ record AdminLetters(AdminScope scope, String group, Filter filter) {
                 .setGroup(group)
                 .setTags(expression(FilterType.TAG))
                 .setSql(expression(FilterType.SQL))
-                .setQueueId(queueId)
-                .setFromOffset(from)
                 .build();
-        return scope.ask(
-                brokerGroup, AdminGrpc.getListDeadLettersMethod(), request, "listing dead letters of " + group);
+        return scope.at(brokerGroup, "listing dead letters of " + group).deadLetters(request, queueId, from);
     }
 
     /** Empty if all are wanted: any condition needs the right to read the letters. */

@@ -2,6 +2,7 @@ package io.argosy.client;
 
 import com.google.protobuf.Message;
 import io.argosy.client.internal.AdminCalls;
+import io.argosy.client.internal.BrokerGroupAdmin;
 import io.argosy.client.internal.Callbacks;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.GroupView;
@@ -102,6 +103,16 @@ record AdminScope(AdminCalls calls, Set<String> named) {
 
     <Q, R extends Message> R ask(String brokerGroup, MethodDescriptor<Q, R> method, Q request, String what) {
         return ArgosyClient.await(calls.ask(brokerGroup, method, request, what));
+    }
+
+    /** @param what the operation for error messages, such as "listing topics" */
+    BrokerGroupAdmin at(String brokerGroup, String what) {
+        return new BrokerGroupAdmin() {
+            @Override
+            public <Q, R extends Message> R call(MethodDescriptor<Q, R> method, Q request) {
+                return ask(brokerGroup, method, request, what);
+            }
+        };
     }
 
     /**

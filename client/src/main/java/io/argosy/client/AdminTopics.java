@@ -2,6 +2,8 @@ package io.argosy.client;
 
 import static java.util.Objects.requireNonNull;
 
+import io.argosy.client.internal.BrokerGroupAdmin;
+import io.argosy.client.internal.BrokerGroupAdmin.ListedTopic;
 import io.argosy.client.internal.TopicChange;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AlterTopicRequest;
@@ -11,8 +13,6 @@ import io.argosy.proto.v1.CreateTopicResponse;
 import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.DescribeTopicRequest;
 import io.argosy.proto.v1.DescribeTopicResponse;
-import io.argosy.proto.v1.ListTopicsRequest;
-import io.argosy.proto.v1.ListTopicsResponse;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v2.Code;
@@ -105,11 +105,7 @@ record AdminTopics(AdminScope scope) {
     Optional<TopicDescription> describe(String name) {
         return places(scope.brokerGroups(), name).entrySet().stream()
                 .map(place -> TopicDescription.of(
-                        place.getKey(),
-                        place.getValue().getTopic(),
-                        place.getValue().getQueuesList().stream()
-                                .mapToLong(queue -> queue.getMaxOffset() - queue.getMinOffset())
-                                .sum()))
+                        place.getKey(), place.getValue().getTopic(), BrokerGroupAdmin.messages(place.getValue())))
                 .reduce(TopicDescription::plus);
     }
 
@@ -124,18 +120,13 @@ record AdminTopics(AdminScope scope) {
     List<TopicDescription> list() {
         Map<String, TopicDescription> all = new TreeMap<>();
         for (String brokerGroup : scope.brokerGroups()) {
-            ListTopicsRequest.Builder request = ListTopicsRequest.newBuilder().setFigures(true);
-            ListTopicsResponse page;
-            do {
-                page = scope.ask(brokerGroup, AdminGrpc.getListTopicsMethod(), request.build(), "listing topics");
-                for (int i = 0; i < page.getTopicsCount(); i++) {
-                    TopicInfo topic = page.getTopics(i);
-                    long messages = page.getFigures(i).getMessages();
-                    all.merge(
-                            topic.getName(), TopicDescription.of(brokerGroup, topic, messages), TopicDescription::plus);
-                    request.setAfter(topic.getName());
-                }
-            } while (page.getMore());
+            for (ListedTopic topic : scope.at(brokerGroup, "listing topics").topics("", true)) {
+                long messages = topic.figures().orElseThrow().getMessages();
+                all.merge(
+                        topic.name(),
+                        TopicDescription.of(brokerGroup, topic.settings(), messages),
+                        TopicDescription::plus);
+            }
         }
         return List.copyOf(all.values());
     }

@@ -1,7 +1,6 @@
 package io.argosy.client;
 
 import io.argosy.client.internal.AdminCalls;
-import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.SeekGroupRequest;
 import java.time.Duration;
 import java.time.Instant;
@@ -200,7 +199,7 @@ public final class ArgosyAdmin {
      * @throws ArgosyException.Refused with the code 40403 if there is no such group
      */
     public long redrive(String group, Filter filter) {
-        return new AdminLetters(scope, group, filter).redrive(AdminGrpc.getRedriveMethod());
+        return new AdminLetters(scope, group, filter).redrive(false);
     }
 
     /** As {@link #redriveToGroup(String, Filter)}, for all dead-letter messages of the group. */
@@ -217,6 +216,6 @@ public final class ArgosyAdmin {
      *     feature level 12, in which case nothing is redriven there
      */
     public long redriveToGroup(String group, Filter filter) {
-        return new AdminLetters(scope, group, filter).redrive(AdminGrpc.getRedriveToGroupMethod());
+        return new AdminLetters(scope, group, filter).redrive(true);
     }
 }

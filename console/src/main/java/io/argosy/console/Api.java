@@ -3,8 +3,31 @@ package io.argosy.console;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.QueueReading;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.health.GroupFacts;
+import io.argosy.admin.health.GroupState;
+import io.argosy.admin.health.GroupTroubles;
+import io.argosy.admin.health.LetterSum;
+import io.argosy.admin.health.Trouble;
+import io.argosy.admin.health.TroubleKind;
+import io.argosy.admin.query.CountFailureReasons;
+import io.argosy.admin.query.CountTimers;
+import io.argosy.admin.query.Deleted;
+import io.argosy.admin.query.DescribeGroup;
+import io.argosy.admin.query.DescribeTopic;
+import io.argosy.admin.query.FindMessages;
+import io.argosy.admin.query.ListBrokerGroups;
+import io.argosy.admin.query.ListClients;
+import io.argosy.admin.query.ListDeleted;
+import io.argosy.admin.query.ListTimers;
+import io.argosy.admin.query.ListTransactions;
 import io.argosy.console.Known.Group;
 import io.argosy.console.Known.Topic;
+import io.argosy.proto.v1.FindMessagesRequest;
+import io.argosy.wire.name.ResourceNames;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -38,7 +61,7 @@ final class Api {
     record Reply(int status, JsonNode body) {}
 
     private final Watcher watcher;
-    private final Asking asking;
+    private final ClusterReader reader;
     private final MessageAnswers messages;
     private final Commands commands;
     private final Jobs jobs;
@@ -49,24 +72,24 @@ final class Api {
 
     /**
      * @param sight what may be shown of what the watcher knows
-     * @param commands as the user, or as the console itself
+     * @param backend as the user, or as the console itself
      * @param user empty for the console itself
      */
-    Api(Watcher watcher, Supplier<Known> sight, Commands commands, String user, Jobs jobs, InstantSource clock) {
-        Asking asking = new Asking(commands);
+    Api(Watcher watcher, Supplier<Known> sight, Backend backend, String user, Jobs jobs, InstantSource clock) {
+        ClusterReader reader = backend.reader();
         this.jobs = jobs;
         this.watcher = watcher;
         this.sight = sight;
         this.user = user;
-        this.asking = asking;
-        this.messages = new MessageAnswers(asking);
-        this.commands = commands;
-        this.clients = new Lately(asking, List.of("client", "list"), System::nanoTime);
+        this.reader = reader;
+        this.messages = new MessageAnswers(reader);
+        this.commands = backend.commands();
+        this.clients = new Lately(reader, new ListClients(""), System::nanoTime);
         this.clock = clock;
     }
 
     static ObjectNode error(String text) {
-        return Asking.JSON.createObjectNode().put("error", text);
+        return Json.object().put("error", text);
     }
 
     /** @param path below {@code /api/}, decoded */
@@ -75,7 +98,7 @@ final class Api {
         String page = slash < 0 ? path : path.substring(0, slash);
         String thing = slash < 0 ? "" : path.substring(slash + 1);
         Known known = sight.get();
-        ObjectNode answer = Asking.JSON.createObjectNode();
+        ObjectNode answer = Json.object();
         if (!user.isEmpty()) {
             answer.put("user", user);
         }
@@ -153,16 +176,16 @@ final class Api {
                     }
                 }
                 case "deleted" -> {
-                    deleted(answer, "topic");
-                    deleted(answer, "group");
+                    deleted(answer, Deleted.Kind.TOPIC);
+                    deleted(answer, Deleted.Kind.GROUP);
                 }
                 case "timers" -> {
                     answer.set("hours", hours());
-                    answer.set("next", asking.json(List.of("timer", "list", "--count", "20")));
+                    answer.set("next", reader.json(new ListTimers("", "", 20)));
                 }
                 case "transactions" -> {
                     answer.put("most", TRANSACTIONS_MAX);
-                    answer.set("list", asking.json(List.of("txn", "list", "--count=" + TRANSACTIONS_MAX)));
+                    answer.set("list", reader.json(new ListTransactions(false, TRANSACTIONS_MAX)));
                 }
                 case "cluster" -> {
                     answer.set("cluster", known.cluster().orElseThrow());
@@ -177,16 +200,16 @@ final class Api {
                     return new Reply(404, error("unknown API path"));
                 }
             }
-        } catch (Asking.Failure e) {
-            answer.put("failed", e.getMessage()).put("refused", e.isRefusal());
+        } catch (CommandFailure e) {
+            answer.put("failed", e.getMessage()).put("refused", e.isPermanent());
         }
         return new Reply(200, answer);
     }
 
     /** The last ones that were deleted, and how many there are. */
-    private void deleted(ObjectNode answer, String kind) throws Asking.Failure {
-        JsonNode all = asking.json(List.of(kind, "list", "--deleted")).path("items");
-        ArrayNode shown = answer.putObject(kind).put("all", all.size()).putArray("items");
+    private void deleted(ObjectNode answer, Deleted.Kind kind) {
+        JsonNode all = reader.json(new ListDeleted(kind)).path("items");
+        ArrayNode shown = answer.putObject(kind.command).put("all", all.size()).putArray("items");
         for (int i = 0; i < Math.min(all.size(), DELETED_SHOWN); i++) {
             shown.add(all.get(i));
         }
@@ -196,12 +219,12 @@ final class Api {
      * By quarters, of which a page makes the hours of its zone. Counted for the whole cluster: a user that may not see
      * that sees the next messages alone.
      */
-    private JsonNode hours() throws Asking.Failure {
+    private JsonNode hours() {
         try {
-            return asking.json(List.of("timer", "histogram", "--per", "15m", "--count", "96"));
-        } catch (Asking.Failure e) {
-            if (e.isRefusal()) {
-                return Asking.JSON.createObjectNode();
+            return reader.json(new CountTimers(Duration.ofMinutes(15), 96));
+        } catch (CommandFailure e) {
+            if (e.isPermanent()) {
+                return Json.object();
             }
             throw e;
         }
@@ -223,7 +246,7 @@ final class Api {
             return new Reply(403, error(refusal.get()));
         }
         Optional<Commands.Answer> ended = jobs.run(user, () -> {
-            Commands.Answer answer = commands.run(words, false);
+            Commands.Answer answer = commands.run(words);
             if (words.size() > 2 && MOVES.contains(words.subList(0, 2)) && !words.contains("--dry-run")) {
                 watcher.moved(words.subList(2, words.size()));
             }
@@ -231,23 +254,22 @@ final class Api {
             return answer;
         });
         if (ended.isEmpty()) {
-            return new Reply(202, Asking.JSON.createObjectNode().put("running", true));
+            return new Reply(202, Json.object().put("running", true));
         }
         Commands.Answer answer = ended.get();
         return new Reply(
                 200,
-                Asking.JSON
-                        .createObjectNode()
+                Json.object()
                         .put("exitCode", answer.exitCode())
                         .put("out", answer.out().strip())
-                        .put("err", Asking.reason(answer.err())));
+                        .put("err", answer.err().strip().replaceFirst("^argosy: ", "")));
     }
 
     /** In broker groups that are leaving, by their names; those that do not tell are left out. */
-    private void whatIsLeft(ObjectNode answer, JsonNode cluster) throws Asking.Failure {
+    private void whatIsLeft(ObjectNode answer, JsonNode cluster) {
         ObjectNode left = answer.putObject("left");
         if (cluster.path("groups").findValuesAsText("leaving").contains("true")) {
-            for (JsonNode group : asking.json(List.of("broker-group", "list")).path("items")) {
+            for (JsonNode group : reader.json(new ListBrokerGroups()).path("items")) {
                 if (group.has("left")) {
                     left.set(group.path("name").asText(), group.path("left"));
                 }
@@ -310,8 +332,8 @@ final class Api {
                 .forEach(name -> found.addObject().put("page", "topics").put("name", name));
     }
 
-    private void topic(ObjectNode answer, Known known, String name) throws Asking.Failure {
-        answer.set("topic", asking.json(List.of("topic", "describe", "--", name)));
+    private void topic(ObjectNode answer, Known known, String name) {
+        answer.set("topic", reader.json(new DescribeTopic(name)));
         known.topic(name).ifPresent(topic -> answer.set("figures", Lists.json(topic, clock.millis())));
         List<Group> all = known.groups().stream()
                 .filter(group -> group.topics().contains(name))
@@ -328,8 +350,7 @@ final class Api {
      * @param group may be deleted: its letters stay
      * @param query {@code counted}, from the answer before: the letters are not read again while that holds
      */
-    private void letters(ObjectNode answer, Known known, String group, Map<String, String> query)
-            throws Asking.Failure {
+    private void letters(ObjectNode answer, Known known, String group, Map<String, String> query) {
         Optional<LetterSum> sum = known.lettersOf(group);
         sum.ifPresent(letters -> answer.set("figures", Lists.json(letters)));
         String counted = String.join(
@@ -338,17 +359,23 @@ final class Api {
         if (counted.equals(query.get("counted"))) {
             return;
         }
-        JsonNode reasons = asking.json(List.of("dlq", "reasons", "--", group));
+        JsonNode reasons = reader.json(new CountFailureReasons(group, CountFailureReasons.COUNT_DEFAULT));
         answer.set("letters", reasons);
         if (reasons.path("letters").asLong() > 0) {
+            var newest = FindMessagesRequest.newBuilder().setNewestFirst(true);
             answer.set(
                     "newest",
-                    asking.json(List.of("message", "list", "--limit=" + LETTERS_SHOWN, "--", Watcher.LETTERS + group)));
+                    reader.json(new FindMessages(
+                            newest.setTopic(ResourceNames.DEAD_LETTER_PREFIX + group)
+                                    .build(),
+                            "",
+                            "",
+                            LETTERS_SHOWN)));
         }
     }
 
-    private void group(ObjectNode answer, Known known, String name, Map<String, String> query) throws Asking.Failure {
-        answer.set("group", asking.json(List.of("group", "describe", "--", name)));
+    private void group(ObjectNode answer, Known known, String name, Map<String, String> query) {
+        answer.set("group", reader.json(new DescribeGroup(name)));
         Optional<Group> seen = known.group(name);
         if (seen.isPresent()) {
             answer.set("figures", Lists.json(seen.get()));
@@ -374,10 +401,9 @@ final class Api {
     /** Who reads, and who has left; nothing if the cluster cannot tell. */
     private JsonNode clientsOf(String group) {
         try {
-            return asking.json(List.of("client", "list", "--group=" + group));
-        } catch (Asking.Failure e) {
-            return Asking.JSON
-                    .createObjectNode(); // No leader, or older brokers: the rest is worth showing all the same.
+            return reader.json(new ListClients(group));
+        } catch (CommandFailure e) {
+            return Json.object(); // No leader, or older brokers: the rest is worth showing all the same.
         }
     }
 
@@ -395,12 +421,12 @@ final class Api {
     }
 
     /** A client has a line for each broker group that it is connected to. */
-    private void clients(ObjectNode answer, Map<String, String> query) throws Asking.Failure {
+    private void clients(ObjectNode answer, Map<String, String> query) {
         List<JsonNode> found = new ArrayList<>();
         Set<String> connected = new HashSet<>();
         for (JsonNode client : clients.json().path("items")) {
             boolean hasLooked =
-                    client.has("leftAt") && client.path("group").asText().equals(Commands.READER_GROUP);
+                    client.has("leftAt") && client.path("group").asText().equals(QueueReading.READER_GROUP);
             if (!hasLooked && Lists.has(nameAndGroup(client), query.getOrDefault("find", ""))) {
                 found.add(client);
                 if (!client.has("leftAt")) {

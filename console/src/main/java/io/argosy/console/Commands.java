@@ -2,18 +2,15 @@ package io.argosy.console;
 
 import java.util.List;
 
-/** The commands of {@code argosy}, run in this process against the console's cluster. Any thread. */
+/**
+ * Runs the CLI command behind a button, in this process. The page shows the command before it runs and its output
+ * afterwards; the console does not interpret the output. Thread-safe.
+ */
 @FunctionalInterface
 public interface Commands {
 
-    /** As which commands look at messages. The protocol wants a group for reading; this one never commits anything. */
-    String READER_GROUP = "argosy-cli-reader";
-
-    /**
-     * @param words as in a terminal, without {@code argosy} and without options that say where the cluster is
-     * @param json whether it prints JSON, else text for people
-     */
-    Answer run(List<String> words, boolean json);
+    /** @param words as in a terminal, without {@code argosy} and the connection options */
+    Answer run(List<String> words);
 
     /**
      * What a command printed.

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.argosy.admin.format.Json;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLDecoder;
@@ -68,23 +69,23 @@ public final class Console implements AutoCloseable {
 
     /**
      * @param http bound, and not started; from now on it is the console's, with its executor
-     * @param commands as the console itself, which may see everything
+     * @param backend as the console itself, which may see everything
      * @param users for those that log in, while the cluster has access control
      * @param random makes the token, and the secrets of sessions
      */
     public static Console start(
-            HttpServer http, Commands commands, UserCommands users, InstantSource clock, RandomGenerator random) {
-        Watcher watcher = new Watcher(new Asking(commands), clock, PAUSE);
+            HttpServer http, Backend backend, Backend.ForUser users, InstantSource clock, RandomGenerator random) {
+        Watcher watcher = new Watcher(backend.reader(), clock, PAUSE);
         Door door = new Door(random);
         Jobs jobs = new Jobs(CHANGE_MAX);
         Entrance entrance = new Entrance(
                 watcher::isGuarded,
                 door,
-                new Api(watcher, watcher::known, commands, "", jobs, clock),
+                new Api(watcher, watcher::known, backend, "", jobs, clock),
                 new Sessions(clock, random, http.getAddress().getPort()),
                 users,
                 (user, own) -> new Api(
-                        watcher, new UserSight(watcher, new Asking(own), System::nanoTime), own, user, jobs, clock));
+                        watcher, new UserSight(watcher, own.reader(), System::nanoTime), own, user, jobs, clock));
         Console console = new Console(http, watcher, door, jobs, entrance);
         http.createContext("/", console::serve);
         watcher.start();
@@ -172,7 +173,7 @@ public final class Console implements AutoCloseable {
             return new Api.Reply(413, Api.error("the request exceeds 64 KiB; use the CLI instead"));
         }
         try {
-            return answer.apply(Asking.JSON.readTree(body));
+            return answer.apply(Json.MAPPER.readTree(body));
         } catch (JsonProcessingException e) {
             return new Api.Reply(400, Api.error("the request body is not valid JSON"));
         }
@@ -180,7 +181,7 @@ public final class Console implements AutoCloseable {
 
     private static void json(HttpExchange exchange, int status, JsonNode body) throws IOException {
         exchange.getResponseHeaders().set("Content-Type", "application/json");
-        send(exchange, status, Asking.JSON.writeValueAsBytes(body));
+        send(exchange, status, Json.MAPPER.writeValueAsBytes(body));
     }
 
     private static void file(HttpExchange exchange, String path) throws IOException {

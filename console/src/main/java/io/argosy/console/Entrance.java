@@ -3,7 +3,9 @@ package io.argosy.console;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpExchange;
-import java.util.List;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.query.DescribeCaller;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
@@ -18,8 +20,8 @@ final class Entrance {
     private final Door door;
     private final Api forToken;
     private final Sessions sessions;
-    private final UserCommands users;
-    private final BiFunction<String, Commands, Api> forUser;
+    private final Backend.ForUser users;
+    private final BiFunction<String, Backend, Api> forUser;
 
     /**
      * @param wantsUsers whether the cluster has access control
@@ -31,8 +33,8 @@ final class Entrance {
             Door door,
             Api forToken,
             Sessions sessions,
-            UserCommands users,
-            BiFunction<String, Commands, Api> forUser) {
+            Backend.ForUser users,
+            BiFunction<String, Backend, Api> forUser) {
         this.wantsUsers = wantsUsers;
         this.door = door;
         this.forToken = forToken;
@@ -70,22 +72,22 @@ final class Entrance {
         if (user.isEmpty() || secret.isEmpty()) {
             return new Api.Reply(400, Api.error("a user name and a secret are required"));
         }
-        Commands commands = users.as(user, secret);
+        Backend backend = users.as(user, secret);
         try {
-            JsonNode caller = new Asking(commands).json(List.of("user", "whoami"));
+            JsonNode caller = backend.reader().json(new DescribeCaller());
             if (!caller.path("user").asText().equals(user)) {
                 // The console's own certificate may speak for it where the user's name cannot be signed with.
                 return new Api.Reply(403, Api.error("there is no such user"));
             }
-        } catch (Asking.Failure e) {
-            return new Api.Reply(e.isRefusal() ? 403 : 503, Api.error(e.getMessage()));
+        } catch (CommandFailure e) {
+            return new Api.Reply(e.isPermanent() ? 403 : 503, Api.error(e.getMessage()));
         }
-        Sessions.Session session = sessions.begin(exchange, forUser.apply(user, commands));
-        return new Api.Reply(200, Asking.JSON.createObjectNode().put("key", session.key()));
+        Sessions.Session session = sessions.begin(exchange, forUser.apply(user, backend));
+        return new Api.Reply(200, Json.object().put("key", session.key()));
     }
 
     Api.Reply logOut(HttpExchange exchange) {
         sessions.of(exchange).ifPresent(session -> sessions.end(exchange, session));
-        return new Api.Reply(200, Asking.JSON.createObjectNode());
+        return new Api.Reply(200, Json.object());
     }
 }

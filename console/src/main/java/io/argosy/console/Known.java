@@ -1,7 +1,16 @@
 package io.argosy.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.argosy.console.GroupFacts.Speed;
+import io.argosy.admin.health.GroupFacts;
+import io.argosy.admin.health.GroupFacts.Speed;
+import io.argosy.admin.health.GroupState;
+import io.argosy.admin.health.GroupSum;
+import io.argosy.admin.health.GroupTroubles;
+import io.argosy.admin.health.LetterSum;
+import io.argosy.admin.health.Rates;
+import io.argosy.admin.health.Trouble;
+import io.argosy.admin.health.TroubleKind;
+import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -82,7 +91,7 @@ record Known(
                         .filter(group -> groupNames.contains(group.name()))
                         .toList(),
                 letters.stream()
-                        .filter(each -> topicNames.contains(Watcher.LETTERS + each.group()))
+                        .filter(each -> topicNames.contains(ResourceNames.DEAD_LETTER_PREFIX + each.group()))
                         .toList(),
                 lacks,
                 problem,

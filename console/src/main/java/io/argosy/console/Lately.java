@@ -2,8 +2,9 @@ package io.argosy.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.query.Query;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
@@ -15,28 +16,27 @@ final class Lately {
 
     private static final long FRESH_NANOS = Duration.ofSeconds(4).toNanos();
 
-    private final Asking asking;
-    private final List<String> words;
+    private final ClusterReader reader;
+    private final Query<?> query;
     private final LongSupplier nanoClock;
 
     private boolean asked;
     private long atNanos;
     private JsonNode answer = MissingNode.getInstance();
-    private Optional<Asking.Failure> failure = Optional.empty();
+    private Optional<CommandFailure> failure = Optional.empty();
 
-    /** @param words of the command */
-    Lately(Asking asking, List<String> words, LongSupplier nanoClock) {
-        this.asking = asking;
-        this.words = words;
+    Lately(ClusterReader reader, Query<?> query, LongSupplier nanoClock) {
+        this.reader = reader;
+        this.query = query;
         this.nanoClock = nanoClock;
     }
 
-    synchronized JsonNode json() throws Asking.Failure {
+    synchronized JsonNode json() {
         if (!asked || nanoClock.getAsLong() - atNanos > FRESH_NANOS) {
             try {
-                answer = asking.json(words);
+                answer = reader.json(query);
                 failure = Optional.empty();
-            } catch (Asking.Failure e) {
+            } catch (CommandFailure e) {
                 failure = Optional.of(e);
             }
             asked = true;

@@ -2,6 +2,11 @@ package io.argosy.console;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.health.GroupFacts;
+import io.argosy.admin.health.GroupState;
+import io.argosy.admin.health.LetterSum;
+import io.argosy.admin.health.Limit;
 import io.argosy.console.Known.Group;
 import io.argosy.console.Known.Topic;
 import java.util.Comparator;
@@ -78,8 +83,7 @@ final class Lists {
 
     /** @param nowMillis up to when its rates are shown */
     static ObjectNode json(Topic topic, long nowMillis) {
-        ObjectNode node = Asking.JSON
-                .createObjectNode()
+        ObjectNode node = Json.object()
                 .put("name", topic.name())
                 .put("queues", topic.queues())
                 .put("type", topic.row().path("type").asText())
@@ -94,8 +98,7 @@ final class Lists {
     static ObjectNode json(Group group) {
         GroupFacts facts = group.facts();
         boolean known = group.state() != GroupState.UNKNOWN;
-        ObjectNode node = Asking.JSON
-                .createObjectNode()
+        ObjectNode node = Json.object()
                 .put("name", group.name())
                 .put("state", group.state().name());
         if (known) {
@@ -123,8 +126,7 @@ final class Lists {
     }
 
     static ObjectNode json(LetterSum letters) {
-        ObjectNode node = Asking.JSON
-                .createObjectNode()
+        ObjectNode node = Json.object()
                 .put("name", letters.group())
                 .put("all", letters.all())
                 .put("failedAgain", letters.failedAgain())

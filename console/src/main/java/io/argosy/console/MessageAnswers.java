@@ -2,7 +2,11 @@ package io.argosy.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.query.ExplainMessage;
+import io.argosy.admin.query.FindMessages;
 import io.argosy.console.Known.Topic;
+import io.argosy.proto.v1.FindMessagesRequest;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,14 +17,14 @@ final class MessageAnswers {
 
     private static final int SKIP_MAX = 100_000;
 
-    private final Asking asking;
+    private final ClusterReader reader;
 
-    MessageAnswers(Asking asking) {
-        this.asking = asking;
+    MessageAnswers(ClusterReader reader) {
+        this.reader = reader;
     }
 
     /** If no topic is named: those of all topics that have the key, and without a key those of the busiest one. */
-    void list(ObjectNode answer, Known known, Map<String, String> query) throws Asking.Failure {
+    void list(ObjectNode answer, Known known, Map<String, String> query) {
         String topic = query.getOrDefault("topic", "");
         String key = query.getOrDefault("key", "");
         if (topic.isEmpty() && key.isEmpty()) {
@@ -36,24 +40,15 @@ final class MessageAnswers {
         known.topic(topic)
                 .ifPresent(found -> answer.put("type", found.row().path("type").asText()));
         int skip = skip(query);
-        // One more tells whether there are older ones.
-        List<String> words = new ArrayList<>(
-                List.of("message", key.isEmpty() ? "list" : "query", "--limit=" + (skip + Lists.PAGE + 1)));
-        if (!key.isEmpty()) {
-            words.add("--key=" + key);
-        } else if (!query.getOrDefault("where", "").isEmpty()) {
-            words.add("--where=" + query.get("where"));
-        }
-        if (!query.getOrDefault("from", "").isEmpty()) {
-            words.add("--from=" + zoned(query.getOrDefault("from", "")));
-        }
-        if (!query.getOrDefault("to", "").isEmpty()) {
-            words.add("--to=" + zoned(query.getOrDefault("to", "")));
-        }
-        if (!topic.isEmpty()) {
-            words.addAll(List.of("--", topic));
-        }
-        Asking.Told found = asking.told(words);
+        var filter = FindMessagesRequest.newBuilder()
+                .setTopic(topic)
+                .setKey(key)
+                .setSql(key.isEmpty() ? query.getOrDefault("where", "") : "")
+                .setNewestFirst(true);
+        String from = zoned(query.getOrDefault("from", ""));
+        String to = zoned(query.getOrDefault("to", ""));
+        // One extra message shows whether there is another page.
+        ClusterReader.Response found = reader.read(new FindMessages(filter.build(), from, to, skip + Lists.PAGE + 1));
         List<JsonNode> items = new ArrayList<>();
         found.json().path("items").forEach(items::add);
         int end = Math.min(items.size(), skip + Lists.PAGE);
@@ -89,11 +84,11 @@ final class MessageAnswers {
         return Math.min(Lists.number(query.getOrDefault("skip", "0")), SKIP_MAX);
     }
 
-    void life(ObjectNode answer, String id) throws Asking.Failure {
+    void life(ObjectNode answer, String id) {
         try {
-            answer.set("life", asking.json(List.of("message", "explain", "--", id)));
-        } catch (Asking.Failure e) {
-            if (!e.isRefusal()) {
+            answer.set("life", reader.json(new ExplainMessage(id, "")));
+        } catch (CommandFailure e) {
+            if (!e.isPermanent()) {
                 throw e;
             }
             answer.put("missing", true).put("failed", e.getMessage());

@@ -1,8 +1,11 @@
 package io.argosy.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.query.ListGroups;
+import io.argosy.admin.query.ListTopics;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -18,12 +21,12 @@ final class UserSight implements Supplier<Known> {
     private final Lately topics;
     private final Lately groups;
 
-    /** @param asking as the user */
-    UserSight(Watcher watcher, Asking asking, LongSupplier nanoClock) {
+    /** @param reader as the user */
+    UserSight(Watcher watcher, ClusterReader reader, LongSupplier nanoClock) {
         this.watcher = watcher;
-        this.cluster = new Lately(asking, Watcher.STATUS, nanoClock);
-        this.topics = new Lately(asking, List.of("topic", "list"), nanoClock);
-        this.groups = new Lately(asking, List.of("group", "list"), nanoClock);
+        this.cluster = new Lately(reader, Watcher.STATUS, nanoClock);
+        this.topics = new Lately(reader, new ListTopics(), nanoClock);
+        this.groups = new Lately(reader, new ListGroups(), nanoClock);
     }
 
     @Override
@@ -34,11 +37,11 @@ final class UserSight implements Supplier<Known> {
         }
         if (all.down()) {
             // No broker is there to judge what the user may see.
-            return all.only(Asking.JSON.createObjectNode(), Set.of(), Set.of());
+            return all.only(Json.object(), Set.of(), Set.of());
         }
         try {
             return all.only(cluster.json(), names(topics.json()), names(groups.json()));
-        } catch (Asking.Failure e) {
+        } catch (CommandFailure e) {
             return Known.NOTHING.withProblem(e.getMessage(), false);
         }
     }

@@ -1,10 +1,23 @@
 package io.argosy.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.argosy.console.GroupFacts.Speed;
-import io.argosy.console.GroupSum.Counter;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.health.GroupFacts;
+import io.argosy.admin.health.GroupFacts.Speed;
+import io.argosy.admin.health.GroupSum;
+import io.argosy.admin.health.GroupSum.Counter;
+import io.argosy.admin.health.LetterSum;
+import io.argosy.admin.health.Rates;
+import io.argosy.admin.health.Trouble;
+import io.argosy.admin.health.TroubleKind;
+import io.argosy.admin.query.CountDeadLetters;
+import io.argosy.admin.query.DescribeCaller;
+import io.argosy.admin.query.DescribeCluster;
+import io.argosy.admin.query.ListGroups;
+import io.argosy.admin.query.ListTopics;
 import io.argosy.console.Known.Group;
 import io.argosy.console.Known.Topic;
+import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -38,12 +51,9 @@ final class Watcher implements AutoCloseable {
     private static final Duration PAUSE_MAX = Duration.ofSeconds(20);
 
     /** It looks at consumer groups itself, again and again: that tells more than one look. */
-    static final List<String> STATUS = List.of("cluster", "status", "--no-groups");
+    static final DescribeCluster STATUS = new DescribeCluster(false);
 
-    /** In front of the consumer group's name: the topic with its dead letters. */
-    static final String LETTERS = "%DLQ%";
-
-    private final Asking asking;
+    private final ClusterReader reader;
     private final InstantSource clock;
     private final Duration pause;
     private final ScheduledExecutorService thread;
@@ -64,8 +74,8 @@ final class Watcher implements AutoCloseable {
     /** Until then nothing is shown: the console sees everything, and the token may have to open nothing. */
     private boolean knowsAccess;
 
-    Watcher(Asking asking, InstantSource clock, Duration pause) {
-        this.asking = asking;
+    Watcher(ClusterReader reader, InstantSource clock, Duration pause) {
+        this.reader = reader;
         this.clock = clock;
         this.pause = pause;
         this.thread = Executors.newSingleThreadScheduledExecutor(task -> {
@@ -120,14 +130,14 @@ final class Watcher implements AutoCloseable {
     }
 
     /** As it was before, if the cluster does not tell now. */
-    private void lookAtAccess() throws Asking.Failure {
+    private void lookAtAccess() {
         try {
-            guarded = !asking.json(List.of("user", "whoami"))
+            guarded = !reader.json(new DescribeCaller())
                     .path("access")
                     .asText("off")
                     .equals("off");
             knowsAccess = true;
-        } catch (Asking.Failure e) {
+        } catch (CommandFailure e) {
             if (!knowsAccess) {
                 throw e;
             }
@@ -141,12 +151,12 @@ final class Watcher implements AutoCloseable {
         boolean hasBroker = false;
         try {
             lookAtAccess();
-            JsonNode cluster = asking.json(STATUS);
+            JsonNode cluster = reader.json(STATUS);
             old = old.atMillis() == 0 ? old : old.withCluster(cluster);
             requireBroker(cluster);
             hasBroker = true;
-            Asking.Told topics = asking.told(List.of("topic", "list"));
-            Asking.Told groups = asking.told(List.of("group", "list"));
+            ClusterReader.Response topics = reader.read(new ListTopics());
+            ClusterReader.Response groups = reader.read(new ListGroups());
             boolean whole = topics.whole() && groups.whole();
             long nowMillis = clock.millis();
             List<LetterSum> letters =
@@ -157,14 +167,14 @@ final class Watcher implements AutoCloseable {
                     topics(topics.json().path("items"), nowMillis, whole),
                     groups(groups.json().path("items"), letters, nowMillis, whole),
                     letters,
-                    whole ? Optional.empty() : Optional.of(groups.whole() ? topics.said() : groups.said()),
+                    whole ? Optional.empty() : Optional.of(groups.whole() ? topics.warnings() : groups.warnings()),
                     Optional.empty(),
                     false);
             if (whole) {
                 forget(next);
             }
             known = next;
-        } catch (Asking.Failure e) {
+        } catch (CommandFailure e) {
             known = old.withProblem(e.getMessage(), !hasBroker && e.isUnreachable());
         } catch (RuntimeException e) {
             log.error("cannot poll the cluster", e);
@@ -173,13 +183,13 @@ final class Watcher implements AutoCloseable {
     }
 
     /** Without one, each further question would take its whole time. */
-    private static void requireBroker(JsonNode cluster) throws Asking.Failure {
+    private static void requireBroker(JsonNode cluster) {
         List<String> gone = Trouble.of(cluster.path("troubles")).stream()
                 .filter(trouble -> trouble.kind() == TroubleKind.NO_BROKER)
                 .map(Trouble::line)
                 .toList();
         if (!gone.isEmpty() && gone.size() >= cluster.path("groups").size()) {
-            throw new Asking.Failure(Asking.NOT_REACHABLE, String.join("; ", gone));
+            throw CommandFailure.unreachable(String.join("; ", gone));
         }
     }
 
@@ -232,22 +242,22 @@ final class Watcher implements AutoCloseable {
     }
 
     /** Counting reads letters: it is done again only when some have come, have gone back or were deleted. */
-    private List<LetterSum> letters(JsonNode topics, JsonNode groups) throws Asking.Failure {
+    private List<LetterSum> letters(JsonNode topics, JsonNode groups) {
         List<JsonNode> signs = new ArrayList<>();
         for (JsonNode row : topics) {
-            if (text(row, "name").startsWith(LETTERS)) {
+            if (text(row, "name").startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
                 signs.add(row);
             }
         }
         for (JsonNode row : groups) {
-            if (text(row, "name").startsWith(GroupSum.REDRIVE)) {
+            if (text(row, "name").startsWith(ResourceNames.REDRIVE_PREFIX)) {
                 signs.add(row.path("done"));
             }
         }
         if (signs.equals(letterSigns)) {
             return lettersCounted;
         }
-        Asking.Told told = asking.told(List.of("dlq", "list"));
+        ClusterReader.Response told = reader.read(new CountDeadLetters(""));
         List<LetterSum> counted = LetterSum.of(told.json().path("items"));
         if (told.whole()) {
             letterSigns = signs;

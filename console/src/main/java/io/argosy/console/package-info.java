@@ -1,6 +1,6 @@
 /**
- * The cluster in a browser. The console asks nothing of a cluster itself: it runs the commands of {@code argosy}, so
- * that each figure on a page can be had in a terminal, too, and each button says which command it stands for.
+ * The web console. It reads the cluster through the queries of the admin library, so a page shows the same figures as
+ * the CLI. A button runs the CLI command that its dialog shows.
  */
 @NullMarked
 package io.argosy.console;

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
+import io.argosy.admin.format.Json;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -89,8 +90,8 @@ class ConsoleTest {
         server.setExecutor(Executors.newCachedThreadPool());
         Console console = Console.start(
                 server,
-                this::answer,
-                (user, secret) -> this::answer,
+                ScriptedCluster.backend(this::answer),
+                (user, secret) -> ScriptedCluster.backend(this::answer),
                 InstantSource.system(),
                 RandomGenerator.of("L64X128MixRandom"));
         started = Optional.of(console);
@@ -275,6 +276,6 @@ class ConsoleTest {
     }
 
     private static JsonNode json(HttpResponse<String> answer) throws IOException {
-        return Asking.JSON.readTree(answer.body());
+        return Json.MAPPER.readTree(answer.body());
     }
 }

@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 final class GroupPageTest {
 
     private final InstantSource clock = InstantSource.fixed(Instant.parse("2026-01-31T12:00:00Z"));
-    private final Watcher watcher = new Watcher(new Asking(this::answer), clock, Duration.ofSeconds(1));
+    private final Watcher watcher =
+            new Watcher(ScriptedCluster.backend(this::answer).reader(), clock, Duration.ofSeconds(1));
 
     private long lag = 773;
     private int clients = 1;
@@ -53,7 +54,7 @@ final class GroupPageTest {
 
     private JsonNode page(Known snapshot) {
         try (Jobs jobs = new Jobs(Duration.ofSeconds(1))) {
-            return new Api(watcher, () -> snapshot, this::answer, "", jobs, clock)
+            return new Api(watcher, () -> snapshot, ScriptedCluster.backend(this::answer), "", jobs, clock)
                     .read("groups/billing", Map.of())
                     .body();
         }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
+import io.argosy.admin.format.Json;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -44,8 +45,8 @@ class LoginTest {
     private String key = "";
     private String cookie = "";
 
-    private Commands commands(String user, String secret) {
-        return (words, json) -> {
+    private Backend commands(String user, String secret) {
+        return ScriptedCluster.backend((words, json) -> {
             ran.add(user + ": " + String.join(" ", words));
             if (!secret.equals("right")) {
                 return new Commands.Answer(4, "", "argosy: there is no user '" + user + "' with this secret");
@@ -60,7 +61,7 @@ class LoginTest {
                 default -> json ? "{}" : "done";
             };
             return new Commands.Answer(0, out, "");
-        };
+        });
     }
 
     @BeforeEach
@@ -224,6 +225,6 @@ class LoginTest {
     }
 
     private static JsonNode json(HttpResponse<String> answer) throws IOException {
-        return Asking.JSON.readTree(answer.body());
+        return Json.MAPPER.readTree(answer.body());
     }
 }

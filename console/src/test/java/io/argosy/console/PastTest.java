@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import io.argosy.admin.format.Json;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -48,7 +49,7 @@ class PastTest {
     }
 
     private ArrayNode values(long nowMillis, Past.Span span) {
-        ArrayNode values = Asking.JSON.createArrayNode();
+        ArrayNode values = Json.MAPPER.createArrayNode();
         past.writeTo(values, nowMillis, span);
         return values;
     }

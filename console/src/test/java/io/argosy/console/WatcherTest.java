@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.health.GroupState;
+import io.argosy.admin.health.Trouble;
+import io.argosy.admin.health.TroubleKind;
 import io.argosy.console.Known.Group;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,20 +24,20 @@ class WatcherTest {
 
     private static final int MANY = 10_000;
 
-    private final ArrayNode topics = Asking.JSON.createArrayNode();
-    private final ArrayNode groups = Asking.JSON.createArrayNode();
-    private final ArrayNode letters = Asking.JSON.createArrayNode();
+    private final ArrayNode topics = Json.MAPPER.createArrayNode();
+    private final ArrayNode groups = Json.MAPPER.createArrayNode();
+    private final ArrayNode letters = Json.MAPPER.createArrayNode();
     private final List<String> ran = new ArrayList<>();
     private Commands.Answer status = new Commands.Answer(0, "{}", "");
     private int exitCode;
     private Commands.Answer access = new Commands.Answer(0, "{\"access\": \"off\"}", "");
     private long nowMillis = Duration.ofDays(20_000).toMillis();
 
-    private final Asking asking = new Asking(this::answer);
+    private final ClusterReader asking = ScriptedCluster.backend(this::answer).reader();
     private final Watcher watcher = new Watcher(asking, () -> Instant.ofEpochMilli(nowMillis), Duration.ZERO);
 
     private Commands.Answer answer(List<String> words, boolean json) {
-        ObjectNode out = Asking.JSON.createObjectNode();
+        ObjectNode out = Json.object();
         ran.add(String.join(" ", words));
         switch (String.join(" ", words)) {
             case "cluster status --no-groups" -> {
@@ -360,7 +364,7 @@ class WatcherTest {
         return new Api(
                 watcher,
                 watcher::known,
-                this::answer,
+                ScriptedCluster.backend(this::answer),
                 "",
                 new Jobs(Duration.ofSeconds(1)),
                 () -> Instant.ofEpochMilli(nowMillis));

@@ -1,5 +1,6 @@
 package io.argosy.cli.basics;
 
+import io.argosy.admin.CommandFailure;
 import java.util.function.Supplier;
 import picocli.CommandLine.Option;
 

@@ -1,28 +1,27 @@
 package io.argosy.cli.cluster;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.format.Words;
+import io.argosy.admin.query.ListBrokerGroups;
+import io.argosy.admin.query.Listing;
+import io.argosy.admin.query.WhatIsLeft;
 import io.argosy.cli.basics.CommandGroup;
 import io.argosy.cli.basics.Confirmation;
-import io.argosy.cli.basics.ExitCodes;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.EachBrokerGroup;
 import io.argosy.cli.connection.OnCluster;
-import io.argosy.cli.output.Fields;
-import io.argosy.cli.output.Output;
+import io.argosy.cli.output.Table;
 import io.argosy.cli.topics.Spreading;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.client.ClusterDescription.Replica;
-import io.argosy.console.Words;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.BrokerGroupStage;
 import io.argosy.proto.v1.ChangeStageRequest;
 import io.argosy.proto.v1.ChangeStageResponse;
 import io.argosy.proto.v1.Left;
 import io.argosy.wire.route.Placement;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -48,60 +47,23 @@ public final class BrokerGroupCommand extends CommandGroup {
                     + " that it still holds.",
             footer = "argosy broker-group list")
     static final class ListAll extends OnCluster implements Callable<Integer> {
-        /** @param left empty if it stays, or cannot be asked */
-        private record Row(Group group, Optional<WhatIsLeft> left) {}
-
-        private static final Fields<Row> FIELDS = new Fields<Row>()
-                .both("BROKER GROUP", "name", row -> row.group.name())
-                .both("STAGE", "stage", row -> row.group.leaving() ? "leaving" : "serving")
-                .both("REPLICAS", "replicas", row -> row.group.replicas().size())
-                .both(
-                        "CONNECTED",
-                        "connected",
-                        row -> row.group.replicas().stream()
-                                .filter(Replica::connected)
-                                .count())
-                .json("left", row -> row.left.map(left -> left.fields().array(left.items())))
-                .json(
-                        "passedProducers",
-                        row -> row.left.map(left -> left.passed().size()));
-
-        private int exitCode = ExitCodes.OK;
-
         @Override
         public Integer call() {
-            List<Row> rows = new ArrayList<>();
-            try (AdminClient admin = common.admin()) {
-                List<Group> all = admin.groups();
-                for (Group group : all) {
-                    rows.add(new Row(group, group.leaving() ? left(group, all, admin) : Optional.empty()));
-                }
-            }
-            common.output()
-                    .list("BrokerGroupList", rows.stream().map(FIELDS::json).toList(), () -> text(rows));
-            return exitCode;
+            EachBrokerGroup each = new EachBrokerGroup(common::say);
+            var groups = common.run(new ListBrokerGroups(), each);
+            common.output().list(groups, () -> text(groups));
+            return each.exitCode();
         }
 
-        private Optional<WhatIsLeft> left(Group group, List<Group> all, AdminClient admin) {
-            try {
-                WhatIsLeft left = WhatIsLeft.in(group, all, admin);
-                left.warning().ifPresent(common::say);
-                return Optional.of(left);
-            } catch (CommandFailure e) {
-                common.say("warning: cannot determine what is left in " + group.name() + ": " + e.getMessage());
-                exitCode = ExitCodes.PARTIAL;
-                return Optional.empty();
-            }
-        }
-
-        private static String text(List<Row> rows) {
-            StringBuilder text = new StringBuilder(FIELDS.table(rows));
-            for (Row row : rows) {
-                row.left.ifPresent(left -> text.append(
-                        left.items().isEmpty()
-                                ? "%nNothing is left in %s: argosy broker-group remove %<s%n"
-                                        .formatted(left.brokerGroup())
-                                : "%nLeft in %s:%n%s%n".formatted(left.brokerGroup(), left.text())));
+        private static String text(Listing<ListBrokerGroups.Row> groups) {
+            StringBuilder text = new StringBuilder(Table.of(groups.fields(), groups.items()));
+            for (ListBrokerGroups.Row row : groups.items()) {
+                row.left()
+                        .ifPresent(left -> text.append(
+                                left.items().isEmpty()
+                                        ? "%nNothing is left in %s: argosy broker-group remove %<s%n"
+                                                .formatted(left.brokerGroup())
+                                        : "%nLeft in %s:%n%s%n".formatted(left.brokerGroup(), left.text())));
             }
             return text.toString();
         }
@@ -166,7 +128,7 @@ public final class BrokerGroupCommand extends CommandGroup {
                         "cannot drain the last active broker group; start another broker group first. To move this"
                                 + " broker group to other machines, use 'argosy raft replace'");
             }
-            ObjectNode body = Output.object().put("name", name);
+            ObjectNode body = Json.object().put("name", name);
             var spread = body.putArray("spread");
             for (Left left : WhatIsLeft.in(group, all, admin).items()) {
                 if (left.getKind() == Left.Kind.ONLY_PLACE) {
@@ -174,7 +136,7 @@ public final class BrokerGroupCommand extends CommandGroup {
                             .get(0);
                     Spreading.spread(
                             admin,
-                            new EachBrokerGroup(common),
+                            new EachBrokerGroup(common::say),
                             left.getTopic(),
                             all.stream()
                                     .filter(other -> !staying.contains(other))
@@ -207,7 +169,7 @@ public final class BrokerGroupCommand extends CommandGroup {
             change(group, false, admin);
             common.tell(
                     "BrokerGroupUndrained",
-                    Output.object().put("name", name),
+                    Json.object().put("name", name),
                     "broker group " + name + " is active again; queues that were added to other broker groups remain");
         }
     }
@@ -242,7 +204,7 @@ public final class BrokerGroupCommand extends CommandGroup {
                 if (!answer.getOvertaken()) {
                     common.tell(
                             "BrokerGroupRemoved",
-                            Output.object().put("name", name).put("messages", left.kept()),
+                            Json.object().put("name", name).put("messages", left.kept()),
                             "removed broker group " + name + "; stop its processes");
                     return;
                 }

@@ -1,9 +1,11 @@
 package io.argosy.cli.cluster;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.health.Leaderless;
+import io.argosy.admin.health.SeenReplica;
 import io.argosy.cli.basics.DurationConverter;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.output.Output;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.DescribeReplicaResponse;
@@ -73,7 +75,7 @@ final class DrainCommand extends OnReplica {
     }
 
     private void tell(String sentence) {
-        common.tell("ReplicaDrained", Output.object().put("replicaId", id).put("drained", !undo), sentence);
+        common.tell("ReplicaDrained", Json.object().put("replicaId", id).put("drained", !undo), sentence);
     }
 
     /** @return what the leader says */
@@ -136,7 +138,7 @@ final class DrainCommand extends OnReplica {
             int id, DescribeReplicaResponse leader, List<DescribeReplicaResponse> answers) {
         Optional<DescribeReplicaResponse> own =
                 answers.stream().filter(each -> each.getReplicaId() == id).findFirst();
-        Optional<PeerProgress> peer = GroupReplicas.progress(leader, id);
+        Optional<PeerProgress> peer = SeenReplica.progress(leader, id);
         if (own.isEmpty() || peer.filter(PeerProgress::getSilent).isPresent()) {
             return Optional.of(" is down");
         }

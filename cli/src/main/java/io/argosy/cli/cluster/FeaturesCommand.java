@@ -1,17 +1,17 @@
 package io.argosy.cli.cluster;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.AdminClient.Said;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.format.Look;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.basics.ExitCodes;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.AdminClient.Said;
-import io.argosy.cli.connection.EachBrokerGroup;
-import io.argosy.cli.connection.EachBrokerGroup.Part;
 import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.output.Fields;
-import io.argosy.cli.output.Look;
-import io.argosy.cli.output.Output;
+import io.argosy.cli.output.Table;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.HoldFeaturesRequest;
@@ -92,7 +92,7 @@ final class FeaturesCommand extends OnEachGroup {
         List<CommandFailure> failures =
                 said.stream().flatMap(each -> each.failure().stream()).toList();
         for (CommandFailure failure : failures) {
-            if (failure.exitCode() != ExitCodes.NOT_REACHABLE || failures.size() == said.size()) {
+            if (!failure.isUnreachable() || failures.size() == said.size()) {
                 throw failure;
             }
         }
@@ -111,7 +111,7 @@ final class FeaturesCommand extends OnEachGroup {
                 .map(MemberInfo::getReplicaId)
                 .map(id -> Known.of(id, Optional.ofNullable(byId.get(id)), newest))
                 .toList();
-        ObjectNode body = Output.object()
+        ObjectNode body = Json.object()
                 .put("group", seen.getGroupName())
                 .put("level", inForce)
                 .put("risesInMillis", seen.getFeatureRiseMillis());
@@ -128,7 +128,7 @@ final class FeaturesCommand extends OnEachGroup {
                 "Features",
                 body,
                 () -> "broker group " + seen.getGroupName() + " is at feature level " + inForce + next(seen) + newline
-                        + REPLICAS.table(replicas) + newline + features.table(all));
+                        + Table.of(REPLICAS, replicas) + newline + Table.of(features, all));
         return replicas.stream().allMatch(replica -> replica.problem.isEmpty());
     }
 

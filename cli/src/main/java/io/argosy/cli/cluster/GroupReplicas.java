@@ -1,8 +1,8 @@
 package io.argosy.cli.cluster;
 
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.basics.ExitCodes;
-import io.argosy.cli.connection.AdminClient;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.health.Leaderless;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.AddLearner;
 import io.argosy.proto.v1.AdminCode;
@@ -12,8 +12,6 @@ import io.argosy.proto.v1.ChangeMembershipRequest;
 import io.argosy.proto.v1.ChangeMembershipResponse;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.FlushMode;
-import io.argosy.proto.v1.MemberInfo;
-import io.argosy.proto.v1.PeerProgress;
 import io.argosy.proto.v1.Prioritise;
 import io.argosy.proto.v1.TransferLeadershipRequest;
 import io.argosy.proto.v1.TransferLeadershipResponse;
@@ -135,9 +133,7 @@ final class GroupReplicas {
                                     e.exitCode(),
                                     "the operation timed out and is making no progress; check the replicas with 'argosy raft status'");
                         }
-                        throw e.exitCode() == ExitCodes.NOT_REACHABLE
-                                ? leaderless(admin, group).orElse(e)
-                                : e;
+                        throw e.isUnreachable() ? leaderless(admin, group).orElse(e) : e;
                     }
                     // What may be refused for good in a moment is said then, and once.
                     if (patience.passing.contains(reason) && !lacks.equals(said) && now - saidNanos >= SAY_NANOS) {
@@ -176,23 +172,8 @@ final class GroupReplicas {
         List<DescribeReplicaResponse> answers = describeAll(admin, group);
         return Leaderless.knowsMost(answers)
                 .filter(seen -> !Leaderless.leads(seen))
-                .map(seen -> new CommandFailure(
-                        ExitCodes.NOT_REACHABLE,
+                .map(seen -> CommandFailure.unreachable(
                         "broker group " + group.name() + " has " + Leaderless.problem(seen, answers)));
-    }
-
-    /** As the replica that was asked knows the members. */
-    static Optional<MemberInfo> member(DescribeReplicaResponse seen, int id) {
-        return seen.getMembersList().stream()
-                .filter(member -> member.getReplicaId() == id)
-                .findFirst();
-    }
-
-    /** What the replica that was asked knows of another one: of use if it leads. */
-    static Optional<PeerProgress> progress(DescribeReplicaResponse seen, int id) {
-        return seen.getPeersList().stream()
-                .filter(peer -> peer.getReplicaId() == id)
-                .findFirst();
     }
 
     static void add(AdminClient admin, Group group, int id, NewReplica replica) {
@@ -227,7 +208,7 @@ final class GroupReplicas {
         try {
             found = replicaAt(admin, address);
         } catch (CommandFailure e) {
-            if (e.exitCode() != ExitCodes.NOT_REACHABLE) {
+            if (!e.isUnreachable()) {
                 throw e;
             }
             throw CommandFailure.refused(
@@ -347,8 +328,7 @@ final class GroupReplicas {
         try {
             TimeUnit.MILLISECONDS.sleep(millis);
         } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw CommandFailure.failed("interrupted");
+            throw CommandFailure.interrupted();
         }
     }
 }

@@ -1,6 +1,10 @@
 package io.argosy.cli.cluster;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.ExitCodes;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.Json;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConfigureBrokerGroup;
 import io.argosy.broker.state.command.ConfigureGroup;
@@ -30,11 +34,7 @@ import io.argosy.broker.state.command.Withdraw;
 import io.argosy.broker.state.group.DeleteGroup;
 import io.argosy.broker.state.group.ForgetTopic;
 import io.argosy.broker.state.message.MessageScan;
-import io.argosy.cli.basics.CommandFailure;
 import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.basics.DurationConverter;
-import io.argosy.cli.basics.ExitCodes;
-import io.argosy.cli.output.Output;
 import io.argosy.cli.output.OutputOptions;
 import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
@@ -133,7 +133,7 @@ public final class LogCommand extends CommandGroup {
         }
 
         private void print(Path segment, SegmentDump.Item item) {
-            ObjectNode body = Output.object().put("position", item.position());
+            ObjectNode body = Json.object().put("position", item.position());
             if (item instanceof SegmentDump.Segment head) {
                 body.put("item", "segment")
                         .put("file", segment.toString())
@@ -215,7 +215,7 @@ public final class LogCommand extends CommandGroup {
                             .put("queues", topic.queueCount())
                             .put("retentionMillis", topic.retention().toMillis());
                     yield text + topic.name() + " queues=" + topic.queueCount() + " retention="
-                            + DurationConverter.format(topic.retention());
+                            + Durations.format(topic.retention());
                 }
                 case DELETE_TOPIC -> {
                     DeleteTopic topic = DeleteTopic.decode(payload);

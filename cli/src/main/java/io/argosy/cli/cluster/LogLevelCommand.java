@@ -1,8 +1,9 @@
 package io.argosy.cli.cluster;
 
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.Json;
 import io.argosy.cli.basics.DurationConverter;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.output.Output;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.SetLogLevelRequest;
 import java.time.Duration;
@@ -58,12 +59,12 @@ final class LogLevelCommand extends OnReplica {
         ask(admin, group, stub -> stub.setLogLevel(request));
         common.tell(
                 "LogLevelSet",
-                Output.object()
+                Json.object()
                         .put("replicaId", id)
                         .put("level", level.name())
                         .put("part", part)
                         .put("forMillis", time.toMillis()),
                 "replica " + id + " logs " + (part.isEmpty() ? "" : part + " ") + "at level " + level + " for "
-                        + DurationConverter.format(time));
+                        + Durations.format(time));
     }
 }

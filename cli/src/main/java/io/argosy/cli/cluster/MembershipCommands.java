@@ -1,10 +1,11 @@
 package io.argosy.cli.cluster;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.health.SeenReplica;
 import io.argosy.cli.basics.DurationConverter;
-import io.argosy.cli.connection.AdminClient;
 import io.argosy.cli.connection.OnBrokerGroup;
-import io.argosy.cli.output.Output;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.FlushMode;
@@ -26,7 +27,7 @@ final class MembershipCommands {
     private abstract static class OfGroup extends OnBrokerGroup {
 
         final void tell(String what, int id, String text) {
-            common.tell(what, Output.object().put("replicaId", id), text);
+            common.tell(what, Json.object().put("replicaId", id), text);
         }
     }
 
@@ -137,7 +138,7 @@ final class MembershipCommands {
         protected void run(AdminClient admin, Group group) {
             GroupReplicas.checkMember(admin, group, id);
             DescribeReplicaResponse now = admin.describe(group);
-            Optional<MemberInfo> member = GroupReplicas.member(now, newId);
+            Optional<MemberInfo> member = SeenReplica.member(now, newId);
             if (member.filter(MemberInfo::getVoter).isPresent()) {
                 throw CommandFailure.refused("replica " + newId + " is already a voter, so it cannot replace replica "
                         + id + ". Set --with to an ID that was never used. If you only want to finish an interrupted"
@@ -212,7 +213,7 @@ final class MembershipCommands {
                 case async -> FlushMode.FLUSH_MODE_ASYNC;
             };
             GroupReplicas.flush(admin, group, asked);
-            common.tell("FlushChanged", Output.object().put("flush", mode.name()), "flush mode is now " + mode);
+            common.tell("FlushChanged", Json.object().put("flush", mode.name()), "flush mode is now " + mode);
         }
     }
 
@@ -243,9 +244,8 @@ final class MembershipCommands {
         /** @param to 0 if the command named no replica */
         static String transferred(int to, DescribeReplicaResponse seen) {
             int taken = to == 0 || seen.getLeaderId() == 0 ? seen.getLeaderId() : to;
-            int priority = GroupReplicas.member(seen, taken)
-                    .map(MemberInfo::getPriority)
-                    .orElse(Integer.MAX_VALUE);
+            int priority =
+                    SeenReplica.member(seen, taken).map(MemberInfo::getPriority).orElse(Integer.MAX_VALUE);
             Optional<MemberInfo> rival = seen.getMembersList().stream()
                     .filter(member -> member.getVoter() && member.getPriority() > priority)
                     .max(Comparator.comparingInt(MemberInfo::getPriority));

@@ -1,8 +1,8 @@
 package io.argosy.cli.cluster;
 
 import com.google.protobuf.Message;
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.connection.AdminClient;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
 import io.argosy.cli.connection.OnBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;

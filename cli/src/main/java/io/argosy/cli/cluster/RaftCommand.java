@@ -1,12 +1,11 @@
 package io.argosy.cli.cluster;
 
 import com.google.protobuf.ByteString;
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.Json;
 import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.basics.ExitCodes;
-import io.argosy.cli.connection.AdminClient;
 import io.argosy.cli.connection.OnCluster;
-import io.argosy.cli.output.Output;
 import io.argosy.proto.v1.BootstrapRequest;
 import io.argosy.proto.v1.BootstrapResponse;
 import io.argosy.proto.v1.DescribeReplicaRequest;
@@ -76,7 +75,7 @@ public final class RaftCommand extends CommandGroup {
                 boolean existed = before.equals(answer.getGroupUuid());
                 common.show(
                         "GroupCreated",
-                        Output.object().put("groupUuid", uuid).put("existed", existed),
+                        Json.object().put("groupUuid", uuid).put("existed", existed),
                         () -> (existed ? "group exists already: " : "created group ") + uuid + System.lineSeparator());
             }
         }
@@ -86,9 +85,7 @@ public final class RaftCommand extends CommandGroup {
                 return admin.askAt(address, stub -> stub.bootstrap(BootstrapRequest.getDefaultInstance()));
             } catch (CommandFailure e) {
                 String reason = String.valueOf(e.getMessage());
-                throw e.exitCode() == ExitCodes.REFUSED && reason.contains(SILENT_REPLICA)
-                        ? CommandFailure.silent(reason)
-                        : e;
+                throw e.isRefused() && reason.contains(SILENT_REPLICA) ? CommandFailure.silent(reason) : e;
             }
         }
     }

@@ -1,13 +1,16 @@
 package io.argosy.cli.cluster;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.EachBrokerGroup;
-import io.argosy.cli.connection.EachBrokerGroup.Part;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.format.Look;
+import io.argosy.admin.health.Leaderless;
+import io.argosy.admin.health.SeenReplica;
 import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.output.Fields;
-import io.argosy.cli.output.Look;
-import io.argosy.cli.output.Output;
+import io.argosy.cli.output.Table;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.proto.v1.DescribeReplicaRequest;
@@ -51,7 +54,7 @@ final class RaftStatusCommand extends OnEachGroup {
         if (seen.getLeaderId() != 0) {
             // A leader hears that a replica should not lead, and not why.
             List<Replica> unwilling = group.replicas().stream()
-                    .filter(replica -> GroupReplicas.progress(seen, replica.replicaId())
+                    .filter(replica -> SeenReplica.progress(seen, replica.replicaId())
                             .filter(peer -> peer.getDiskSlow() && !peer.getSilent())
                             .isPresent())
                     .toList();
@@ -153,10 +156,10 @@ final class RaftStatusCommand extends OnEachGroup {
                 .map(member -> new Row(
                         member,
                         seen,
-                        GroupReplicas.progress(seen, member.getReplicaId()),
+                        SeenReplica.progress(seen, member.getReplicaId()),
                         drained.contains(member.getReplicaId())))
                 .toList();
-        ObjectNode body = Output.object()
+        ObjectNode body = Json.object()
                 .put("group", seen.getGroupName())
                 .put("seenBy", seen.getReplicaId())
                 .put("leaderId", seen.getLeaderId())
@@ -180,7 +183,7 @@ final class RaftStatusCommand extends OnEachGroup {
                             seen.getLastIndex(),
                             flush(seen),
                             seen.getReplicaId())
-                    + MEMBERS.table(members)
+                    + Table.of(MEMBERS, members)
                     + (seen.getRetiredIdsCount() == 0
                             ? ""
                             : "retired ids, which cannot be reused: " + seen.getRetiredIdsList() + newline);

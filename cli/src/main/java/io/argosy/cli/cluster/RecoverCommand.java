@@ -2,10 +2,10 @@ package io.argosy.cli.cluster;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.Json;
 import io.argosy.broker.state.store.RocksStateStore;
 import io.argosy.broker.state.store.StateStoreException;
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.output.Output;
 import io.argosy.cli.output.OutputOptions;
 import io.argosy.raft.Member;
 import io.argosy.raft.RaftConfig;
@@ -169,7 +169,7 @@ final class RecoverCommand implements Runnable {
     }
 
     private void print(List<Survivor> survivors, Optional<Judged.Plan> plan, boolean done) {
-        ObjectNode body = Output.object().put("executed", done);
+        ObjectNode body = Json.object().put("executed", done);
         ArrayNode items = body.putArray("survivors");
         StringBuilder text = new StringBuilder();
         for (Survivor survivor : survivors) {

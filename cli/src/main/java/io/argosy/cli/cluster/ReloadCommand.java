@@ -1,10 +1,10 @@
 package io.argosy.cli.cluster;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Json;
 import io.argosy.cli.basics.Confirmation;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.output.Fields;
-import io.argosy.cli.output.Output;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.ReloadRequest;
 import io.argosy.proto.v1.ReloadResponse;
@@ -41,7 +41,7 @@ final class ReloadCommand extends OnReplica {
             confirmation.require(common.cluster(), answer::getWouldDelete);
             answer = reload(admin, group, true);
         }
-        ObjectNode body = Output.object().put("replicaId", id);
+        ObjectNode body = Json.object().put("replicaId", id);
         body.set("keys", KEYS.array(answer.getKeysList()));
         common.tell("Reloaded", body, "replica " + id + ": " + sentence(answer.getKeysList()));
     }

@@ -1,13 +1,14 @@
 package io.argosy.cli.cluster;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.AtOnce;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.health.ClusterHealth;
 import io.argosy.cli.basics.DurationConverter;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.AtOnce;
-import io.argosy.cli.connection.EachBrokerGroup;
-import io.argosy.cli.connection.EachBrokerGroup.Part;
 import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.output.Output;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.proto.v1.DescribeReplicaResponse;
@@ -186,7 +187,7 @@ final class ScrubCommand extends OnEachGroup {
     }
 
     private void show(Group group, String label, Map<Integer, ScrubResponse> seen, Map<Integer, String> failures) {
-        var body = Output.object().put("group", group.name());
+        var body = Json.object().put("group", group.name());
         var list = body.putArray("replicas");
         StringBuilder text = new StringBuilder();
         seen.forEach((replica, now) -> {

@@ -1,8 +1,9 @@
 package io.argosy.cli.connection;
 
-import io.argosy.client.ClusterDescription.Group;
+import io.argosy.admin.EachBrokerGroup;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import picocli.CommandLine.Option;
 
 /** Which broker groups a command is about; without the option, all there are. */
@@ -18,7 +19,8 @@ public final class BrokerGroupOption {
         return !names.isEmpty();
     }
 
-    public List<Group> all(AdminClient admin) {
-        return admin.groups(names);
+    /** @param say receives notes and warnings */
+    public EachBrokerGroup each(Consumer<String> say) {
+        return new EachBrokerGroup(say, names);
     }
 }

@@ -1,20 +1,24 @@
 package io.argosy.cli.connection;
 
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.ClusterAccess;
+import io.argosy.admin.ClusterClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.Credential;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.FileProblem;
+import io.argosy.admin.Reachability;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.query.Query;
+import io.argosy.admin.query.Report;
 import io.argosy.benchmarks.TlsOptions;
-import io.argosy.cli.basics.CommandFailure;
 import io.argosy.cli.basics.DurationConverter;
-import io.argosy.cli.basics.FileProblem;
 import io.argosy.cli.output.OutputOptions;
-import io.argosy.client.ArgosyClient;
-import io.argosy.client.internal.ClientSettings;
-import io.argosy.client.internal.HostPort;
 import io.argosy.wire.access.UserSecretFile;
-import io.argosy.wire.tls.PeerFiles;
 import io.argosy.wire.tls.PemFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,11 +32,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
 /** Options that all commands that talk to a cluster have. */
-public final class CommonOptions extends OutputOptions {
+public final class CommonOptions extends OutputOptions implements ClusterAccess.Listener {
 
     public static final String ENDPOINTS_DEFAULT = "127.0.0.1:8081";
-    public static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(10);
-    private static final Duration ATTEMPT_MAX = Duration.ofSeconds(3);
 
     @Option(
             names = {"-e", "--endpoints"},
@@ -97,7 +99,7 @@ public final class CommonOptions extends OutputOptions {
     }
 
     /** The error for an admin command without credentials. A stopped local cluster is the most likely cause. */
-    CommandFailure missingCredentials() {
+    private CommandFailure missingCredentials() {
         String required = "requires the cluster secret or a user. For the cluster secret, pass --secret-file or set"
                 + " ARGOSY_SECRET_FILE; use the file named by the servers' 'secretFile' setting. For a user,"
                 + " pass --user and --user-secret-file. A --profile can supply either";
@@ -157,12 +159,12 @@ public final class CommonOptions extends OutputOptions {
     }
 
     /** Of a command that the console runs for somebody. */
-    Optional<Credential> guest() {
+    private Optional<Credential> guest() {
         return fromMain(MainOptions::credential);
     }
 
     /** As whom the command sends and receives messages, and does what operators do if it has no cluster secret. */
-    Optional<Credential> credential() {
+    private Optional<Credential> credential() {
         return guest().or(() -> user().map(name -> new Credential(name, secretOf(name))));
     }
 
@@ -196,18 +198,13 @@ public final class CommonOptions extends OutputOptions {
         return MainOptions.of(command()).flatMap(given);
     }
 
-    /** Runs other commands in this process, on the same cluster, as the same user and with the same timeout. */
-    public InProcess others() {
-        return new InProcess(MainOptions.of(command()).orElseThrow(), clusterWords(), guest());
-    }
-
     /** Of the clients that send and receive messages for this command. */
     public void namespace(String name) {
         namespace = name;
     }
 
     public Duration timeout() {
-        return timeout == null ? TIMEOUT_DEFAULT : timeout;
+        return timeout == null ? ClusterAccess.TIMEOUT_DEFAULT : timeout;
     }
 
     /** For a command that has more to wait for than others. */
@@ -240,87 +237,63 @@ public final class CommonOptions extends OutputOptions {
                 .toList();
     }
 
+    public ClusterAccess access() {
+        Optional<PemFiles> certificate =
+                tls.certificate().map(files -> new PemFiles(files.certificateChain(), files.key()));
+        var encryption =
+                new ClusterAccess.Tls(tls.isOn(), tls.isInsecure(), tls.authority(), certificate, tls.problem());
+        return new ClusterAccess(
+                endpoints(),
+                defaults().profile(),
+                namespace,
+                timeout(),
+                secretFile(),
+                this::credential,
+                encryption,
+                this);
+    }
+
     public ClusterClient client() {
-        return client(timeout());
-    }
-
-    /** @param patience for a cluster that takes connections, if that is longer than {@code --timeout} */
-    public ClusterClient client(Duration patience) {
-        requireTls();
-        Duration attempt = attempt();
-        try {
-            ArgosyClient.Builder builder = ArgosyClient.builder()
-                    .endpoints(endpoints())
-                    .namespace(namespace)
-                    .tls(tls.isOn())
-                    .requestTimeout(attempt);
-            credential().ifPresent(user -> builder.accessKey(user.user(), user.secret()));
-            if (tls.isInsecure()) {
-                builder.tlsToAnybody();
-            }
-            tls.authority().ifPresent(builder::trustedCertificates);
-            tls.certificate().ifPresent(files -> builder.certificate(files.certificateChain(), files.key()));
-            ArgosyClient client = builder.build();
-            tellWhatItWaitsFor();
-            return new ClusterClient(client, this, patience);
-        } catch (IllegalArgumentException e) {
-            throw CommandFailure.usage(
-                    e.getMessage() == null ? "invalid --endpoints: use HOST:PORT[,...]" : e.getMessage());
-        }
-    }
-
-    /** What an admin port sees that wants certificates of an authority; empty unless all of it was given. */
-    public Optional<PeerFiles> peerFiles() {
-        return certificate().flatMap(own -> tls.authority().map(authority -> new PeerFiles(own, authority)));
-    }
-
-    private Optional<PemFiles> certificate() {
-        return tls.certificate().map(files -> new PemFiles(files.certificateChain(), files.key()));
+        return access().client();
     }
 
     /** Refuses options for TLS that do not fit. */
     public void requireTls() {
-        tls.problem().ifPresent(problem -> {
-            throw CommandFailure.usage(problem);
-        });
-    }
-
-    private Duration attempt() {
-        return timeout().compareTo(ATTEMPT_MAX) < 0 ? timeout() : ATTEMPT_MAX;
-    }
-
-    /** How a user's calls reach a client port that is known already. */
-    ClientSettings clientSettings() {
-        requireTls();
-        return new ClientSettings(
-                HostPort.parseList(endpoints()),
-                "",
-                credential().map(user -> new ClientSettings.AccessKey(user.user(), user.secret(), Optional.empty())),
-                tls.isOn(),
-                tls.authority(),
-                tls.isInsecure(),
-                certificate(),
-                attempt(),
-                InstantSource.system());
+        CommandFailure.usageIf(tls.problem());
     }
 
     /** Silence for ten seconds looks like a command that hangs. */
-    private void tellWhatItWaitsFor() {
+    @Override
+    public void connecting() {
         if (watched || !output().isTable()) {
             return;
         }
         watched = true;
         CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS)
-                .execute(() -> Reachability.problem(endpoints()).ifPresent(this::sayThatItTries));
+                .execute(() -> Reachability.problem(endpoints()).ifPresent(this::retrying));
     }
 
-    void sayThatItTries(String problem) {
+    @Override
+    public void retrying(String problem) {
         if (output().isTable()) {
-            say("argosy: " + problem + "; retrying for " + DurationConverter.format(timeout()));
+            say("argosy: " + problem + "; retrying for " + Durations.format(timeout()));
         }
     }
 
     public AdminClient admin() {
-        return AdminClient.open(this, timeout());
+        return admin(timeout());
+    }
+
+    public AdminClient admin(Duration time) {
+        if (!isOperator()) {
+            throw missingCredentials();
+        }
+        return AdminClient.open(access(), time);
+    }
+
+    public <R extends Report> R run(Query.Admin<R> query, EachBrokerGroup each) {
+        try (AdminClient admin = admin()) {
+            return query.run(admin, each);
+        }
     }
 }

@@ -1,14 +1,14 @@
 package io.argosy.cli.connection;
 
+import io.argosy.admin.Credential;
 import io.argosy.console.Commands;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine;
 
-/** Runs commands in this process, for the console: against its cluster, with their output as text. */
+/** Runs the command behind a console button in this process, and captures its text output. */
 public final class InProcess implements Commands {
 
     private final MainOptions main;
@@ -27,21 +27,18 @@ public final class InProcess implements Commands {
     }
 
     @Override
-    public Answer run(List<String> words, boolean json) {
+    public Answer run(List<String> words) {
         CommandLine line = main.another(words);
         user.ifPresent(
                 speaker -> MainOptions.of(line.getCommandSpec()).orElseThrow().speakAs(speaker));
-        List<String> options = new ArrayList<>(cluster);
-        if (json) {
-            options.add("--output=json");
-        }
+
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         // A text that begins with "@" is a text here, and no file of this machine.
         int code = line.setExpandAtFiles(false)
                 .setOut(new PrintWriter(out, true))
                 .setErr(new PrintWriter(err, true))
-                .execute(CalledCommand.of(line, words).with(options));
+                .execute(CalledCommand.of(line, words).with(cluster));
         return new Answer(code, out.toString(), err.toString());
     }
 }

@@ -1,5 +1,6 @@
 package io.argosy.cli.connection;
 
+import io.argosy.admin.Credential;
 import io.argosy.benchmarks.OptionDefaults;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,5 +1,7 @@
 package io.argosy.cli.connection;
 
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.EachBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.server.forwarding.HandleOrigin;
 import java.util.List;
@@ -16,7 +18,7 @@ public abstract class OnBrokerGroup extends OnCluster implements Runnable {
     public final void run() {
         checkWords();
         try (AdminClient admin = common.admin()) {
-            run(admin, where(admin, new EachBrokerGroup(common::say, brokerGroup)));
+            run(admin, where(admin, brokerGroup.each(common::say)));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.argosy.cli.connection;
 
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.EachBrokerGroup;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
 
@@ -14,7 +16,7 @@ public abstract class OnEachGroup extends OnCluster implements Callable<Integer>
     @Override
     public final Integer call() {
         checkWords();
-        EachBrokerGroup each = new EachBrokerGroup(common::say, brokerGroup);
+        EachBrokerGroup each = brokerGroup.each(common::say);
         try (AdminClient admin = common.admin()) {
             run(admin, each);
         }

@@ -1,8 +1,8 @@
 package io.argosy.cli.connection;
 
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.basics.FileProblem;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.FileProblem;
 import io.argosy.client.internal.HostPort;
 import io.argosy.server.config.ConfigException;
 import io.argosy.server.config.YamlFile;

@@ -1,8 +1,7 @@
 package io.argosy.cli.connection;
 
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.basics.ExitCodes;
-import io.argosy.cli.basics.FileProblem;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.FileProblem;
 import io.argosy.wire.text.SavedText;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -102,11 +101,9 @@ public final class Profiles {
     Profile toUse(String name) {
         Profile profile = read(name);
         if (profile.hasEnded()) {
-            throw new CommandFailure(
-                    ExitCodes.NOT_REACHABLE,
-                    "the cluster of profile '" + name + "' is not running (data in "
-                            + profile.runsIn().orElseThrow()
-                            + "); start it again, or select another profile with 'argosy profile use'");
+            throw CommandFailure.unreachable("the cluster of profile '" + name + "' is not running (data in "
+                    + profile.runsIn().orElseThrow()
+                    + "); start it again, or select another profile with 'argosy profile use'");
         }
         return profile;
     }

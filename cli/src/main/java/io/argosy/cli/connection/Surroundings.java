@@ -1,7 +1,7 @@
 package io.argosy.cli.connection;
 
+import io.argosy.admin.CommandFailure;
 import io.argosy.benchmarks.OptionDefaults;
-import io.argosy.cli.basics.CommandFailure;
 import java.util.Map;
 import java.util.Optional;
 

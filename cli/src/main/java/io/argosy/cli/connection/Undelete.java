@@ -1,10 +1,13 @@
 package io.argosy.cli.connection;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.connection.Deleted.Kind;
-import io.argosy.cli.connection.EachBrokerGroup.Part;
-import io.argosy.cli.output.Output;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.query.Deleted;
+import io.argosy.admin.query.Deleted.Kind;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
 import io.argosy.proto.v1.DeletedInfo;
@@ -261,7 +264,7 @@ public abstract class Undelete extends OnEachGroup {
                 .sum();
         SortedSet<String> progress = new TreeSet<>();
         back.forEach(part -> progress.addAll(part.answer().info().getProgressList()));
-        ObjectNode body = Output.object()
+        ObjectNode body = Json.object()
                 .put("name", name)
                 .put("brokerGroup", EachBrokerGroup.names(back))
                 .put("replaced", !replaced.isEmpty());

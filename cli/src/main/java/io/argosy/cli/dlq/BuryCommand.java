@@ -1,12 +1,12 @@
 package io.argosy.cli.dlq;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.EachBrokerGroup;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.format.ControlCharacters;
+import io.argosy.admin.format.Json;
 import io.argosy.cli.connection.OnBrokerGroup;
-import io.argosy.cli.output.ControlCharacters;
-import io.argosy.cli.output.Output;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.BuryMessageRequest;
 import io.argosy.proto.v1.BuryMessageResponse;
@@ -63,7 +63,7 @@ final class BuryCommand extends OnBrokerGroup {
     }
 
     private ObjectNode json(BuryMessageResponse moved, String where) {
-        ObjectNode body = Output.object()
+        ObjectNode body = Json.object()
                 .put("name", group)
                 .put("topic", topic)
                 .put("queueId", queue)

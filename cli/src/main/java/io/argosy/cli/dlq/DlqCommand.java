@@ -1,16 +1,17 @@
 package io.argosy.cli.dlq;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.QueueReading;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Look;
+import io.argosy.admin.query.CountDeadLetters;
+import io.argosy.admin.query.LetterReading;
+import io.argosy.admin.query.ShownMessage;
 import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.EachBrokerGroup;
 import io.argosy.cli.connection.OnCluster;
 import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.dlq.LetterCounts.Letters;
-import io.argosy.cli.messages.QueueReading;
-import io.argosy.cli.messages.ShownMessage;
-import io.argosy.cli.output.Fields;
-import io.argosy.cli.output.Look;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.wire.name.LetterProperties;
 import java.util.ArrayList;
@@ -58,12 +59,9 @@ public final class DlqCommand extends CommandGroup {
 
         @Override
         protected void run(AdminClient admin, EachBrokerGroup each) {
-            List<Letters> rows = each.list(
-                    admin,
-                    where -> LetterCounts.of(admin, where, name -> group.isEmpty() || name.equals(group)),
-                    (letters, brokerGroup) -> letters);
-            rows.removeIf(row -> waiting && row.waiting().orElse(row.all()) == 0);
-            common.output().list("DeadLetters", rows, LetterCounts.FIELDS);
+            var rows = new CountDeadLetters(group).run(admin, each);
+            rows.items().removeIf(row -> waiting && row.waiting().orElse(row.all()) == 0);
+            common.output().list(rows);
         }
     }
 
@@ -103,7 +101,7 @@ public final class DlqCommand extends CommandGroup {
 
         private List<ReceivedMessage> read() {
             List<ReceivedMessage> letters = new ArrayList<>();
-            LetterReading.read(common, group, QueueReading.start("beginning"), letter -> {
+            LetterReading.read(common.access(), group, QueueReading.start("beginning"), letter -> {
                 if (letters.size() < count && (id == null || id.equalsIgnoreCase(letter.messageId()))) {
                     letters.add(letter);
                 }

@@ -1,20 +1,17 @@
 package io.argosy.cli.dlq;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.basics.ExitCodes;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.EachBrokerGroup;
-import io.argosy.cli.connection.EachBrokerGroup.Part;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.format.ControlCharacters;
+import io.argosy.admin.format.Json;
 import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.output.ControlCharacters;
-import io.argosy.cli.output.Output;
 import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.BrokerGroupAdmin;
 import io.argosy.client.internal.LettersLeft;
 import io.argosy.proto.v1.DeadLetter;
-import io.argosy.proto.v1.DescribeGroupRequest;
-import io.argosy.proto.v1.DescribeGroupResponse;
-import io.argosy.proto.v1.DescribeTopicRequest;
 import io.argosy.proto.v1.ListDeadLettersRequest;
 import io.argosy.proto.v1.ListDeadLettersResponse;
 import io.argosy.proto.v1.RedriveRequest;
@@ -54,8 +51,6 @@ import picocli.CommandLine.Parameters;
             "argosy dlq redrive billing --dry-run"
         })
 final class RedriveCommand extends OnEachGroup {
-
-    private static final int AT_ONCE = 100;
 
     @Parameters(paramLabel = "GROUP", description = "Consumer group that failed to process the messages")
     private String group = "";
@@ -114,7 +109,7 @@ final class RedriveCommand extends OnEachGroup {
                 count += dryRun ? next.size() : redrive(admin, part.group(), next);
             }
         }
-        ObjectNode body = Output.object()
+        ObjectNode body = Json.object()
                 .put("name", group)
                 .put("brokerGroup", EachBrokerGroup.names(parts))
                 .put("dryRun", dryRun)
@@ -147,16 +142,13 @@ final class RedriveCommand extends OnEachGroup {
 
     /** The redrive needs no permission to describe the topic, so a rejection here must not stop it. */
     private List<String> otherGroupsOf(AdminClient admin, Group at, String topic) {
-        DescribeTopicRequest request = DescribeTopicRequest.newBuilder()
-                .setName(topic)
-                .setWithUse(true)
-                .build();
+
         try {
-            return admin.ask(at, stub -> stub.describeTopic(request)).getConsumerGroupsList().stream()
+            return admin.at(at).describeTopic(topic, true).getConsumerGroupsList().stream()
                     .filter(name -> !name.equals(group))
                     .toList();
         } catch (CommandFailure e) {
-            if (e.exitCode() != ExitCodes.REFUSED) {
+            if (!e.isRefused()) {
                 throw e;
             }
             common.say("note: cannot list the other consumer groups of topic " + ControlCharacters.shown(topic) + ": "
@@ -169,16 +161,9 @@ final class RedriveCommand extends OnEachGroup {
         LettersLeft letters =
                 new LettersLeft((queueId, from) -> page(admin, at, queueId, from), LettersLeft.IN_ORDER_MAX);
         if (letters.isUnknown()) {
-            requireGroup(admin, at);
+            admin.at(at).describeGroup(group); // Fails if the name is mistyped.
         }
         return letters;
-    }
-
-    /** One without letters may be mistyped. */
-    private void requireGroup(AdminClient admin, Group at) {
-        DescribeGroupRequest request =
-                DescribeGroupRequest.newBuilder().setName(group).build();
-        DescribeGroupResponse unused = admin.ask(at, stub -> stub.describeGroup(request));
     }
 
     private ListDeadLettersResponse page(AdminClient admin, Group at, int queueId, long from) {
@@ -186,10 +171,8 @@ final class RedriveCommand extends OnEachGroup {
                 .setGroup(group)
                 .setTags(tags)
                 .setSql(where)
-                .setQueueId(queueId)
-                .setFromOffset(from)
                 .build();
-        ListDeadLettersResponse page = admin.ask(at, stub -> stub.listDeadLetters(request));
+        ListDeadLettersResponse page = admin.at(at).deadLetters(request, queueId, from);
         if (dryRun && onlyThisGroup && page.getLettersCount() > 0) {
             CommandFailure.refusedIf(
                     !page.hasRedriveToGroupProblem(),
@@ -201,27 +184,20 @@ final class RedriveCommand extends OnEachGroup {
     }
 
     private long redrive(AdminClient admin, Group at, List<DeadLetter> letters) {
-        int atOnce = rate == null ? AT_ONCE : Math.min(AT_ONCE, rate);
+        int batchSize = Math.min(BrokerGroupAdmin.REDRIVE_BATCH_MAX, rate == null ? Integer.MAX_VALUE : rate);
         long startNanos = System.nanoTime();
-        long sent = 0;
-        long moved = 0;
-        for (int first = 0; first < letters.size(); first += atOnce) {
-            RedriveRequest request = RedriveRequest.newBuilder()
-                    .setGroup(group)
-                    .addAllLetters(letters.subList(first, Math.min(letters.size(), first + atOnce)))
-                    // Older brokers heed these instead of the letters.
-                    .setTags(tags)
-                    .setSql(where)
-                    .setMax(atOnce)
-                    .build();
-            moved += admin.ask(at, stub -> onlyThisGroup ? stub.redriveToGroup(request) : stub.redrive(request))
-                    .getMoved();
+        // Older brokers use the filter and the maximum instead of the list of messages.
+        RedriveRequest template = RedriveRequest.newBuilder()
+                .setGroup(group)
+                .setTags(tags)
+                .setSql(where)
+                .setMax(batchSize)
+                .build();
+        return admin.at(at).redrive(template, onlyThisGroup, letters, batchSize, sent -> {
             if (rate != null) {
-                sent += request.getLettersCount();
                 waitUntil(startNanos + Duration.ofSeconds(1).toNanos() * sent / rate);
             }
-        }
-        return moved;
+        });
     }
 
     private static void waitUntil(long dueNanos) {

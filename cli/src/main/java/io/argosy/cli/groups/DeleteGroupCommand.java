@@ -1,16 +1,15 @@
 package io.argosy.cli.groups;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.format.ControlCharacters;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.query.Deleted;
 import io.argosy.cli.basics.Confirmation;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.Deleted;
-import io.argosy.cli.connection.EachBrokerGroup;
 import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.output.ControlCharacters;
-import io.argosy.cli.output.Output;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.proto.v1.ClientEnd;
 import io.argosy.proto.v1.DeleteGroupRequest;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -63,7 +62,7 @@ final class DeleteGroupCommand extends OnEachGroup {
                 .mapToLong(part -> part.answer().getUntilMillis())
                 .min()
                 .orElse(0);
-        ObjectNode body = Output.object().put("name", name).put("brokerGroup", EachBrokerGroup.names(done));
+        ObjectNode body = Json.object().put("name", name).put("brokerGroup", EachBrokerGroup.names(done));
         if (untilMillis != 0) {
             body.put("until", Deleted.time(untilMillis).toString());
         }
@@ -76,13 +75,13 @@ final class DeleteGroupCommand extends OnEachGroup {
     /** Each leader knows only those that read from its broker group, and would delete what the others refuse to. */
     static void requireNoConsumers(
             AdminClient admin, EachBrokerGroup each, List<Group> groups, String name, String consequence) {
-        List<String> consumers =
-                each.look(admin, groups, where -> admin.askAll(where, AdminClient.clients(name))).stream()
-                        .flatMap(part -> part.answer().stream())
-                        .filter(client -> client.getEnd() == ClientEnd.CLIENT_END_NONE)
-                        .map(client -> ControlCharacters.shown(client.getClientId()))
-                        .distinct()
-                        .toList();
+        List<String> consumers = each
+                .look(admin, groups, where -> admin.at(where).connectedClients(name))
+                .stream()
+                .flatMap(part -> part.answer().stream())
+                .map(client -> ControlCharacters.shown(client.getClientId()))
+                .distinct()
+                .toList();
         each.requireAll(consequence);
         CommandFailure.refusedIf(
                 !consumers.isEmpty(),

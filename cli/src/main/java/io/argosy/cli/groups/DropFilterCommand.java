@@ -1,10 +1,10 @@
 package io.argosy.cli.groups;
 
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.format.Json;
 import io.argosy.cli.basics.Confirmation;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.EachBrokerGroup;
 import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.output.Output;
 import io.argosy.proto.v1.DropFilterRequest;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -55,7 +55,7 @@ final class DropFilterCommand extends OnEachGroup {
         var done = each.change(admin, each.groups(admin), where -> admin.ask(where, stub -> stub.dropFilter(request)));
         common.tell(
                 "FilterDropped",
-                Output.object()
+                Json.object()
                         .put("name", name)
                         .put("topic", topic)
                         .put("expression", filter)

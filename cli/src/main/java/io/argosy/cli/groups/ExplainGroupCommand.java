@@ -2,22 +2,31 @@ package io.argosy.cli.groups;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.ExitCodes;
+import io.argosy.admin.format.ClockTimes;
+import io.argosy.admin.format.ControlCharacters;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.health.GroupFacts;
+import io.argosy.admin.health.GroupSum;
+import io.argosy.admin.health.GroupTroubles;
+import io.argosy.admin.health.LetterSum;
+import io.argosy.admin.health.Limit;
+import io.argosy.admin.health.Trouble;
+import io.argosy.admin.health.TroubleKind.Level;
+import io.argosy.admin.health.UnreadTroubles;
+import io.argosy.admin.query.CountDeadLetters;
+import io.argosy.admin.query.DescribeGroup;
+import io.argosy.admin.query.ListClients;
+import io.argosy.admin.query.ListGroups;
+import io.argosy.admin.query.Query;
+import io.argosy.admin.query.Report;
 import io.argosy.cli.basics.DurationConverter;
-import io.argosy.cli.basics.ExitCodes;
-import io.argosy.cli.connection.AdminClient;
 import io.argosy.cli.connection.OnCluster;
-import io.argosy.cli.output.ControlCharacters;
-import io.argosy.cli.output.Output;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.console.Asking;
-import io.argosy.console.GroupFacts;
-import io.argosy.console.GroupSum;
-import io.argosy.console.GroupTroubles;
-import io.argosy.console.LetterSum;
-import io.argosy.console.Limit;
-import io.argosy.console.Trouble;
-import io.argosy.console.TroubleKind.Level;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -75,55 +84,52 @@ final class ExplainGroupCommand extends OnCluster implements Callable<Integer> {
     @Override
     public Integer call() {
         CommandFailure.usageIf(late.toSeconds() < 1, "--late must be 1s or more");
-        Asking asking = new Asking(common.others());
-        try {
-            JsonNode described = asking.json(List.of("group", "describe", "--", name));
-            try (AdminClient admin = common.admin()) {
-                List<Group> groups = admin.groups();
-                Look first = look(admin, groups);
-                TimeUnit.NANOSECONDS.sleep(first.seen.known() ? measured.toNanos() : 0);
-                Look second = look(admin, groups);
-                if (!second.seen.known()) {
-                    throw CommandFailure.failed(
-                            "the brokers did not report consumer lag. Either there is no leader, or the brokers run an"
-                                    + " older version; check 'argosy raft status'");
-                }
-                JsonNode clients = asking.json(List.of("client", "list", "--group=" + name));
-                JsonNode letters = asking.json(List.of("dlq", "list", "--", name));
-                List<Trouble> ofCluster = new ArrayList<>();
-                groups.forEach(where -> ofCluster.addAll(toldByLeader(admin, where)));
-                GroupFacts facts = GroupFacts.between(name, first.seen, second.seen, (second.nanos - first.nanos) / 1e9)
-                        .with(GroupFacts.left(clients), described);
-                return show(
-                        GroupTroubles.explain(facts, LetterSum.of(letters.path("items")), ofCluster),
-                        lateIn(facts, late));
+        try (AdminClient admin = common.admin()) {
+            JsonNode described = read(admin, new DescribeGroup(name)).json();
+            List<Group> groups = admin.groups();
+            Look first = look(admin, groups);
+            TimeUnit.NANOSECONDS.sleep(first.seen.known() ? measured.toNanos() : 0);
+            Look second = look(admin, groups);
+            if (!second.seen.known()) {
+                throw CommandFailure.failed(
+                        "the brokers did not report consumer lag. Either there is no leader, or the brokers run an"
+                                + " older version; check 'argosy raft status'");
             }
-        } catch (Asking.Failure e) {
-            // The commands above are rejected if the group does not exist or is hidden from this user.
-            throw e.exitCode() == ExitCodes.REFUSED
-                    ? CommandFailure.missing(e.getMessage())
-                    : new CommandFailure(e.exitCode(), e.getMessage());
+            JsonNode clients = read(admin, new ListClients(name)).json();
+            JsonNode letters = read(admin, new CountDeadLetters(name)).json();
+            List<Trouble> ofCluster = new ArrayList<>();
+            groups.forEach(where -> ofCluster.addAll(toldByLeader(admin, where)));
+            GroupFacts facts = GroupFacts.between(name, first.seen, second.seen, (second.nanos - first.nanos) / 1e9)
+                    .with(GroupFacts.left(clients), described);
+            return show(
+                    GroupTroubles.explain(facts, LetterSum.of(letters.path("items")), ofCluster), lateIn(facts, late));
         } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw CommandFailure.failed("interrupted");
+            throw CommandFailure.interrupted();
+        }
+    }
+
+    private static <R extends Report> R read(AdminClient admin, Query.Admin<R> query) {
+        try {
+            return query.run(admin, new EachBrokerGroup(warning -> {}));
+        } catch (CommandFailure e) {
+            // A query is rejected if the consumer group does not exist or is hidden from this user.
+            throw e.isRefused() ? CommandFailure.missing(e.getMessage()) : e;
         }
     }
 
     /** Nothing for a user that may not describe the cluster. */
     private static List<Trouble> toldByLeader(AdminClient admin, Group where) {
-        try {
-            return UnreadTroubles.of(List.of(admin.describe(where)));
-        } catch (CommandFailure e) {
-            if (e.exitCode() != ExitCodes.REFUSED) {
-                throw e;
-            }
-            return List.of();
-        }
+        return UnreadTroubles.of(CommandFailure.unless(CommandFailure::isRefused, () -> admin.describe(where)).stream()
+                .toList());
     }
 
     private Look look(AdminClient admin, List<Group> groups) {
         List<JsonNode> rows = new ArrayList<>();
-        admin.atOnce(groups, where -> ListGroupsCommand.row(admin, where, name))
+        admin.atOnce(
+                        groups,
+                        where -> admin.at(where)
+                                .group(name)
+                                .map(group -> ListGroups.FIELDS.json(new ListGroups.Row(group, where.name()))))
                 .forEach(row -> row.get().ifPresent(rows::add));
         return new Look(System.nanoTime(), GroupSum.of(rows));
     }
@@ -138,7 +144,7 @@ final class ExplainGroupCommand extends OnCluster implements Callable<Integer> {
     private int show(List<Trouble> reasons, Optional<Duration> lateIn) {
         Optional<Instant> lateAt = lateIn.map(Instant.now().truncatedTo(ChronoUnit.SECONDS)::plus);
         boolean wrong = reasons.stream().anyMatch(reason -> reason.kind().level() == Level.WRONG);
-        ObjectNode body = Output.object().put("name", name);
+        ObjectNode body = Json.object().put("name", name);
         lateAt.ifPresent(at -> body.put("lateAt", at.toString()));
         var list = body.putArray("reasons");
         reasons.forEach(reason -> list.add(reason.json()));
@@ -155,7 +161,7 @@ final class ExplainGroupCommand extends OnCluster implements Callable<Integer> {
                 }
             }
             if (lateIn.filter(time -> !time.isZero()).isPresent()) {
-                text.append("At this rate, the consumer group will lag by " + DurationConverter.format(late) + " at "
+                text.append("At this rate, the consumer group will lag by " + Durations.format(late) + " at "
                         + ClockTimes.shown(lateAt.orElseThrow()) + "." + System.lineSeparator());
             }
             return text.toString();

@@ -1,10 +1,10 @@
 package io.argosy.cli.groups;
 
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.format.Json;
 import io.argosy.cli.basics.Confirmation;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.EachBrokerGroup;
 import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.output.Output;
 import io.argosy.proto.v1.ForgetTopicRequest;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -45,7 +45,7 @@ final class ForgetTopicCommand extends OnEachGroup {
         var done = each.change(admin, each.groups(admin), where -> admin.ask(where, stub -> stub.forgetTopic(request)));
         common.tell(
                 "TopicForgotten",
-                Output.object().put("name", name).put("topic", topic).put("brokerGroup", EachBrokerGroup.names(done)),
+                Json.object().put("name", name).put("topic", topic).put("brokerGroup", EachBrokerGroup.names(done)),
                 "deleted the offsets of consumer group " + name + " for topic " + topic);
     }
 }

@@ -1,13 +1,12 @@
 package io.argosy.cli.groups;
 
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.EachBrokerGroup;
-import io.argosy.cli.connection.EachBrokerGroup.Part;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.NewestSettings;
 import io.argosy.proto.v1.ConfigureGroupRequest;
-import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.GroupSettingsInfo;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,14 +23,12 @@ final class GroupPlaces {
     }
 
     static GroupPlaces of(AdminClient admin, EachBrokerGroup each, List<Group> groups, String name) {
-        DescribeGroupRequest request =
-                DescribeGroupRequest.newBuilder().setName(name).build();
+
         return new GroupPlaces(each.look(
                 admin,
                 groups,
-                where -> CommandFailure.unlessMissing(() -> admin.ask(where, stub -> stub.describeGroup(request))
-                        .getSettings()
-                        .getOwn())));
+                where -> CommandFailure.unlessMissing(
+                        () -> admin.at(where).describeGroup(name).getSettings().getOwn())));
     }
 
     List<Group> answering() {

@@ -1,21 +1,21 @@
 package io.argosy.cli.groups;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.query.GroupSettings;
 import io.argosy.cli.basics.DurationConverter;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.EachBrokerGroup;
-import io.argosy.cli.connection.EachBrokerGroup.Part;
 import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.output.Fields;
-import io.argosy.cli.output.Output;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.ConfigureGroupRequest.Delays;
 import io.argosy.proto.v1.GroupSettingsInfo;
 import io.argosy.proto.v1.IfAllFail;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -87,14 +87,14 @@ final class GroupSettingsCommands {
                 common.say(
                         "note: --from has no effect on RocketMQ broadcast consumers, which use setConsumeFromWhere()");
             }
-            ObjectNode body = SETTINGS.into(
-                    Output.object().put("name", name).put("brokerGroup", EachBrokerGroup.names(done)), settings);
+            ObjectNode body = GroupSettings.FIELDS.into(
+                    Json.object().put("name", name).put("brokerGroup", EachBrokerGroup.names(done)), settings);
             common.tell("ConsumerGroup", body, "group " + name + System.lineSeparator() + text(settings));
         }
 
         private void warnIfAttemptsEndBeforeBackoff(GroupSettingsInfo settings) {
             List<Long> delays = settings.getDelaysMillisList();
-            if (!waits(settings) || delays.isEmpty()) {
+            if (!GroupSettings.waits(settings) || delays.isEmpty()) {
                 return;
             }
             long totalMillis = IntStream.range(0, settings.getAttempts() - 1)
@@ -103,9 +103,9 @@ final class GroupSettingsCommands {
             if (totalMillis <= BACKOFF_AFTER.toMillis()) {
                 common.say("warning: the first messages of an outage will move to the dead-letter queue. A message"
                         + " can use up all its delivery attempts within "
-                        + DurationConverter.format(Duration.ofMillis(totalMillis))
+                        + Durations.format(totalMillis)
                         + ", but the consumer group backs off only after every delivery has failed for "
-                        + DurationConverter.format(BACKOFF_AFTER) + ". To avoid this, increase --attempts or --delays");
+                        + Durations.format(BACKOFF_AFTER) + ". To avoid this, increase --attempts or --delays");
             }
         }
 
@@ -231,8 +231,7 @@ final class GroupSettingsCommands {
 
         /** Returns 0 for the default. The broker checks the range. */
         private static long ackTimeoutMillis(String text) {
-            Optional<Duration> timeout =
-                    text.equals("default") ? Optional.of(Duration.ZERO) : DurationConverter.parse(text);
+            Optional<Duration> timeout = text.equals("default") ? Optional.of(Duration.ZERO) : Durations.parse(text);
             CommandFailure.usageIf(
                     timeout.isEmpty(),
                     "invalid --ack-timeout '" + text + "': use a duration from 30s to 3h, or 'default'");
@@ -327,36 +326,10 @@ final class GroupSettingsCommands {
         }
     }
 
-    static final Fields<GroupSettingsInfo> SETTINGS = new Fields<GroupSettingsInfo>()
-            .json("attempts", GroupSettingsInfo::getAttempts)
-            .json("delaysMillis", GroupSettingsInfo::getDelaysMillisList)
-            .json("from", settings -> settings.getStartsAtEnd() ? "latest" : "earliest")
-            .json("keepFiltersMillis", GroupSettingsInfo::getKeepFiltersMillis)
-            .json("ifAllFail", settings -> waits(settings) ? "wait" : "go-on")
-            .json("ackTimeoutMillis", settings -> reported(settings.getAckTimeoutMillis()))
-            .json("fifoAckTimeoutMillis", settings -> reported(settings.getFifoAckTimeoutMillis()))
-            .json("pausedUntil", settings -> paused(settings).map(GroupSettingsCommands::until))
-            .json("pauseReason", settings -> paused(settings).map(GroupSettingsInfo::getPauseReason));
-
-    private static Optional<GroupSettingsInfo> paused(GroupSettingsInfo settings) {
-        return Optional.of(settings).filter(PausedGroups::isPaused);
-    }
-
-    private static Instant until(GroupSettingsInfo settings) {
-        return Instant.ofEpochMilli(settings.getPausedUntilMillis());
-    }
-
     /** Only if the group has a time of its own; replicas of earlier versions tell none. */
     private static String kept(GroupSettingsInfo settings) {
         Duration time = Duration.ofMillis(settings.getKeepFiltersMillis());
-        return time.isZero() || time.equals(KEEP_FILTERS_DEFAULT)
-                ? ""
-                : ", filters kept for " + DurationConverter.format(time);
-    }
-
-    /** Earlier brokers report no acknowledgement timeout. */
-    private static Optional<Long> reported(long ackTimeoutMillis) {
-        return ackTimeoutMillis == 0 ? Optional.empty() : Optional.of(ackTimeoutMillis);
+        return time.isZero() || time.equals(KEEP_FILTERS_DEFAULT) ? "" : ", filters kept for " + Durations.format(time);
     }
 
     private static String ackTimeoutLine(GroupSettingsInfo settings) {
@@ -364,26 +337,23 @@ final class GroupSettingsCommands {
         Duration fifo = Duration.ofMillis(settings.getFifoAckTimeoutMillis());
         return timeout.isZero()
                 ? ""
-                : System.lineSeparator() + "acknowledgement timeout " + DurationConverter.format(timeout)
-                        + (fifo.equals(timeout) ? "" : " (" + DurationConverter.format(fifo) + " for FIFO topics)");
-    }
-
-    private static boolean waits(GroupSettingsInfo settings) {
-        return settings.getIfAllFail() == IfAllFail.IF_ALL_FAIL_WAIT;
+                : System.lineSeparator() + "acknowledgement timeout " + Durations.format(timeout)
+                        + (fifo.equals(timeout) ? "" : " (" + Durations.format(fifo) + " for FIFO topics)");
     }
 
     /** For people. */
     static String text(GroupSettingsInfo settings) {
         String delays = settings.getDelaysMillisList().stream()
-                .map(millis -> DurationConverter.format(Duration.ofMillis(millis)))
+                .map(millis -> Durations.format(millis))
                 .collect(Collectors.joining(","));
-        String pause = paused(settings)
-                .map(now -> System.lineSeparator() + "paused until " + until(now)
+        String pause = GroupSettings.paused(settings)
+                .map(now -> System.lineSeparator() + "paused until " + GroupSettings.until(now)
                         + (now.getPauseReason().isEmpty() ? "" : ": " + now.getPauseReason()))
                 .orElse("");
         return settings.getAttempts() + " attempts, delays " + delays + ", new topics from "
                 + (settings.getStartsAtEnd() ? "latest" : "earliest") + kept(settings) + System.lineSeparator()
-                + (waits(settings) ? "waits" : "keeps retrying") + " if everything fails" + ackTimeoutLine(settings)
+                + (GroupSettings.waits(settings) ? "waits" : "keeps retrying") + " if everything fails"
+                + ackTimeoutLine(settings)
                 + pause;
     }
 }

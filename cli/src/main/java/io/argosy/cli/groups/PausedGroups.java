@@ -1,12 +1,12 @@
 package io.argosy.cli.groups;
 
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.connection.AdminClient;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.ClockTimes;
+import io.argosy.admin.format.ControlCharacters;
+import io.argosy.admin.query.GroupSettings;
 import io.argosy.cli.connection.CommonOptions;
-import io.argosy.cli.output.ControlCharacters;
 import io.argosy.client.ArgosyException;
-import io.argosy.client.ClusterDescription.Group;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.GroupSettingsInfo;
 import java.time.Duration;
@@ -33,10 +33,17 @@ public final class PausedGroups {
         if (!common.isOperator()) {
             return Optional.empty();
         }
-        try (AdminClient admin = AdminClient.open(common, TIMEOUT)) {
-            return admin.atOnce(admin.groups(), where -> settings(admin, where, name)).stream()
+        var request = DescribeGroupRequest.newBuilder().setName(name).build();
+        try (AdminClient admin = common.admin(TIMEOUT)) {
+            return admin
+                    .atOnce(
+                            admin.groups(),
+                            where -> CommandFailure.unlessMissing(
+                                    () -> admin.askOnce(where, stub -> stub.describeGroup(request))
+                                            .getSettings()))
+                    .stream()
                     .flatMap(settings -> settings.get().stream())
-                    .filter(PausedGroups::isPaused)
+                    .flatMap(settings -> GroupSettings.paused(settings).stream())
                     .max(Comparator.comparingLong(GroupSettingsInfo::getPausedUntilMillis))
                     .map(settings -> sentence(
                             name,
@@ -47,27 +54,6 @@ public final class PausedGroups {
         } catch (CommandFailure | ArgosyException e) {
             return Optional.empty(); // Consumers need neither the admin ports nor the right secret: it stays unknown.
         }
-    }
-
-    private static Optional<GroupSettingsInfo> settings(AdminClient admin, Group where, String name) {
-        try {
-            return Optional.of(admin.askOnce(
-                            where,
-                            stub -> stub.describeGroup(DescribeGroupRequest.newBuilder()
-                                    .setName(name)
-                                    .build()))
-                    .getSettings());
-        } catch (CommandFailure e) {
-            if (e.code().filter(AdminCode.ADMIN_CODE_NOT_FOUND::equals).isPresent()) {
-                return Optional.empty();
-            }
-            throw e;
-        }
-    }
-
-    /** A pause ends by itself. */
-    static boolean isPaused(GroupSettingsInfo settings) {
-        return settings.getPausedUntilMillis() > System.currentTimeMillis();
     }
 
     static String sentence(String name, long untilMillis, String reason, LocalDate today, ZoneId zone) {

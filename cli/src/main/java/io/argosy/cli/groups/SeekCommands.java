@@ -1,16 +1,17 @@
 package io.argosy.cli.groups;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.format.Look;
+import io.argosy.admin.format.PastTime;
 import io.argosy.cli.basics.DurationConverter;
-import io.argosy.cli.basics.PastTime;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.EachBrokerGroup;
-import io.argosy.cli.connection.EachBrokerGroup.Part;
 import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.output.Fields;
-import io.argosy.cli.output.Look;
-import io.argosy.cli.output.Output;
+import io.argosy.cli.output.Table;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.SeekGroupRequest;
@@ -107,7 +108,7 @@ final class SeekCommands {
             long again = queues.stream().mapToLong(row -> row.queue.getAgain()).sum();
             long skipped =
                     queues.stream().mapToLong(row -> row.queue.getSkipped()).sum();
-            ObjectNode body = Output.object()
+            ObjectNode body = Json.object()
                     .put("name", group)
                     .put("topic", topic)
                     .put("brokerGroup", EachBrokerGroup.names(parts))
@@ -126,7 +127,7 @@ final class SeekCommands {
                                     again,
                                     topic,
                                     skipped)
-                            + FIELDS.table(queues));
+                            + Table.of(FIELDS, queues));
         }
 
         private List<Group> places(AdminClient admin, EachBrokerGroup each) {

@@ -1,13 +1,12 @@
 package io.argosy.cli.groups;
 
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.Deleted;
-import io.argosy.cli.connection.EachBrokerGroup;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.query.Deleted;
 import io.argosy.cli.connection.Undelete;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
 import io.argosy.proto.v1.DeleteGroupRequest;
-import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.DescribeGroupResponse;
 import io.argosy.proto.v1.UndeleteRequest;
 import io.argosy.proto.v1.UndeleteResponse;
@@ -44,9 +43,8 @@ final class UndeleteGroupCommand extends Undelete {
 
     @Override
     protected Other describe(AdminClient admin, Group where, String taken) {
-        DescribeGroupRequest request =
-                DescribeGroupRequest.newBuilder().setName(taken).build();
-        DescribeGroupResponse group = admin.ask(where, stub -> stub.describeGroup(request));
+
+        DescribeGroupResponse group = admin.at(where).describeGroup(taken);
         return new Other(0, group.getCanComeBack(), group.getGroupId(), 0, false);
     }
 

@@ -2,9 +2,9 @@ package io.argosy.cli.messages;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.ControlCharacters;
 import io.argosy.cli.messages.LineSource.Line;
-import io.argosy.cli.output.ControlCharacters;
 import io.argosy.client.Message;
 import java.io.IOException;
 import java.util.EnumMap;

@@ -1,15 +1,17 @@
 package io.argosy.cli.messages;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.ClusterAccess;
+import io.argosy.admin.ClusterClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.ExitCodes;
+import io.argosy.admin.MissingTopic;
+import io.argosy.admin.QueueReading;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.format.PastTime;
 import io.argosy.cli.basics.DurationConverter;
-import io.argosy.cli.basics.ExitCodes;
-import io.argosy.cli.basics.PastTime;
-import io.argosy.cli.connection.ClusterClient;
-import io.argosy.cli.connection.CommonOptions;
-import io.argosy.cli.connection.MissingTopic;
 import io.argosy.cli.connection.OnCluster;
 import io.argosy.cli.groups.PausedGroups;
-import io.argosy.cli.output.Output;
 import io.argosy.cli.output.Progress;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Filter;
@@ -144,7 +146,7 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
                         + " cannot be combined with --group, because a consumer group continues from its committed offsets in"
                         + " all queues. To change the offsets, use 'argosy group seek'");
         QueueReading.Start start = QueueReading.start(from == null ? "beginning" : from);
-        try (ClusterClient client = common.client(patience());
+        try (ClusterClient client = common.access().client(patience());
                 Progress progress = new Progress("messages", quiet ? common.progress() : Optional.empty())) {
             MessageSink sink = quiet
                     ? message -> true
@@ -164,12 +166,12 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
                 read(client, start, counting);
             }
         } catch (ArgosyException.Refused e) {
-            throw MissingTopic.explain(e, topic, common);
+            throw MissingTopic.explain(e, topic, common.access());
         }
         if (quiet) {
             common.show(
                     "ConsumeReport",
-                    Output.object().put("topic", topic).put("messages", consumed),
+                    Json.object().put("topic", topic).put("messages", consumed),
                     () -> String.format(Locale.ROOT, "%,d messages%n", consumed));
         }
         if (count == Long.MAX_VALUE || consumed >= count) {
@@ -306,11 +308,9 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
         if (sinceLastMessage().compareTo(patience) < 0) {
             return false;
         }
-        throw new CommandFailure(
-                ExitCodes.NOT_REACHABLE,
-                "topic " + topic + " has more messages, but the command received none within "
-                        + DurationConverter.format(patience)
-                        + "; check 'argosy cluster status', or use a longer --timeout");
+        throw CommandFailure.unreachable("topic " + topic + " has more messages, but the command received none within "
+                + Durations.format(patience)
+                + "; check 'argosy cluster status', or use a longer --timeout");
     }
 
     // --- when to stop
@@ -326,7 +326,7 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
     /** What such scripts say is short, and no time for a cluster to answer. */
     private Duration patience() {
         boolean timeoutIsIdle = idle == null && !untilEnd;
-        return timeoutIsIdle ? CommonOptions.TIMEOUT_DEFAULT : common.timeout();
+        return timeoutIsIdle ? ClusterAccess.TIMEOUT_DEFAULT : common.timeout();
     }
 
     private Duration await() {

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.CommandFailure;
 import io.argosy.cli.messages.LineSource.Line;
 import io.argosy.client.Message;
 import io.argosy.wire.name.LetterProperties;

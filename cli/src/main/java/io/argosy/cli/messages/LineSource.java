@@ -1,7 +1,7 @@
 package io.argosy.cli.messages;
 
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.basics.FileProblem;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.FileProblem;
 import io.argosy.wire.name.ShownName;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

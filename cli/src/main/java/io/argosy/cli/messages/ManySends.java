@@ -1,8 +1,9 @@
 package io.argosy.cli.messages;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.basics.ExitCodes;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.ExitCodes;
+import io.argosy.admin.format.Json;
 import io.argosy.cli.messages.LineSource.Line;
 import io.argosy.cli.output.Output;
 import io.argosy.cli.output.Progress;
@@ -248,7 +249,7 @@ final class ManySends {
     }
 
     void report(Output output, String topic, Progress progress) {
-        ObjectNode body = Output.object()
+        ObjectNode body = Json.object()
                 .put("topic", topic)
                 .put("sent", sent)
                 .put("acknowledged", acknowledged())

@@ -1,21 +1,23 @@
 package io.argosy.cli.messages;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.ExitCodes;
+import io.argosy.admin.format.ControlCharacters;
+import io.argosy.admin.format.PastTime;
+import io.argosy.admin.query.FindMessages;
+import io.argosy.admin.query.LifeWords;
+import io.argosy.admin.query.MessageFinder;
+import io.argosy.admin.query.MessageFinder.Result;
+import io.argosy.admin.query.ShownMessage;
+import io.argosy.admin.query.ShownMessage.Content;
 import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.basics.ExitCodes;
-import io.argosy.cli.basics.PastTime;
-import io.argosy.cli.connection.AdminClient;
 import io.argosy.cli.connection.CommonOptions;
-import io.argosy.cli.connection.EachBrokerGroup;
 import io.argosy.cli.connection.OnCluster;
-import io.argosy.cli.messages.MessageFinder.Result;
-import io.argosy.cli.messages.ShownMessage.Content;
-import io.argosy.cli.output.ControlCharacters;
-import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.FindMessagesRequest;
 import io.argosy.wire.name.ShownName;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -75,7 +77,7 @@ public final class MessageCommand extends CommandGroup {
 
         private Result search(String wanted) {
             try (AdminClient admin = common.admin()) {
-                return new MessageFinder(admin, new EachBrokerGroup(common), common.timeout())
+                return new MessageFinder(admin, new EachBrokerGroup(common::say))
                         .find(
                                 admin.groups(),
                                 FindMessagesRequest.newBuilder()
@@ -205,23 +207,18 @@ public final class MessageCommand extends CommandGroup {
 
         Integer print(CommonOptions common, FindMessagesRequest.Builder request) {
             CommandFailure.usageIf(limit < 1, "--limit must be 1 or more");
-            long fromMillis = MessageFilterOptions.millis("--from", from);
-            long toMillis = MessageFilterOptions.millis("--to", to);
-            CommandFailure.usageIf(
-                    !to.isEmpty() && fromMillis >= toMillis, "--from " + from + " must be earlier than --to " + to);
-            request.setFromMillis(fromMillis).setToMillis(toMillis).setNewestFirst(!oldestFirst);
-            EachBrokerGroup each = new EachBrokerGroup(common);
-            Result result;
-            boolean told = true;
-            try (AdminClient admin = common.admin()) {
-                List<Group> groups = admin.groups();
-                result = new MessageFinder(admin, each, common.timeout()).find(groups, request.build(), limit);
-                if (request.getTopic().isEmpty()) {
-                    told = print(common, Whereabouts.of(result.messages(), admin, groups, common.timeout()));
-                } else {
-                    common.output().list("Message", result.messages(), ShownMessage.FIELDS);
-                }
+            var query = new FindMessages(request.setNewestFirst(!oldestFirst).build(), from, to, limit);
+            query.request(); // Reports an invalid time range before missing credentials.
+
+            EachBrokerGroup each = new EachBrokerGroup(common::say);
+            FindMessages.Result search = common.run(query, each);
+            common.output().list(search.listing());
+            if (search.unknown() > 0) {
+                common.say("argosy: the state of " + search.unknown()
+                        + " of these messages could not be determined in time. Use a longer --timeout, or run 'argosy message"
+                        + " explain ID' for one message");
             }
+            Result result = search.found();
             if (result.messages().stream().anyMatch(ShownMessage::isParked)
                     && common.output().isTable()) {
                 common.say("argosy: a parked transaction needs your decision: " + LifeWords.DECIDE);
@@ -230,7 +227,7 @@ public final class MessageCommand extends CommandGroup {
                 if (result.messages().isEmpty() && common.output().isTable()) {
                     common.say("argosy: " + nothing(request));
                 }
-                return told ? each.exitCode() : ExitCodes.PARTIAL;
+                return each.exitCode();
             }
             // Users are not told how much was read.
             String read = result.readBytes() == 0
@@ -240,19 +237,6 @@ public final class MessageCommand extends CommandGroup {
                     "argosy: the search timed out" + read
                             + ", so there may be more messages. Use a longer --timeout, or narrow the search with --from and --to");
             return ExitCodes.PARTIAL;
-        }
-
-        /** @return whether it is known of all what became of them */
-        private static boolean print(CommonOptions common, List<Whereabouts> found) {
-            common.output().list("Message", found, Whereabouts.FIELDS);
-            long unknown =
-                    found.stream().filter(one -> one.outcomes().isEmpty()).count();
-            if (unknown > 0) {
-                common.say("argosy: the state of " + unknown
-                        + " of these messages could not be determined in time. Use a longer --timeout, or run 'argosy message"
-                        + " explain ID' for one message");
-            }
-            return unknown == 0;
         }
 
         private String nothing(FindMessagesRequest.Builder request) {

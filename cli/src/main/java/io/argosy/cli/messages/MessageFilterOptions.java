@@ -1,9 +1,7 @@
 package io.argosy.cli.messages;
 
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.basics.PastTime;
+import io.argosy.admin.CommandFailure;
 import io.argosy.proto.v1.FindMessagesRequest;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Option;
@@ -35,16 +33,5 @@ final class MessageFilterOptions {
                     "--where and --tag cannot be combined; to test the tag in --where, use the property TAGS");
         }
         request.setSql(where).setTags(String.join(" || ", tags));
-    }
-
-    /** Since 1970; 0 if nothing is given. */
-    static long millis(String option, String text) {
-        if (text.isEmpty()) {
-            return 0;
-        }
-        return PastTime.of(text)
-                .map(Instant::toEpochMilli)
-                .orElseThrow(() ->
-                        CommandFailure.usage(option + " '" + text + "' is not a valid time; use " + PastTime.EXAMPLES));
     }
 }

@@ -1,5 +1,6 @@
 package io.argosy.cli.messages;
 
+import io.argosy.admin.query.ShownMessage;
 import io.argosy.cli.output.Output;
 import io.argosy.cli.output.OutputOptions;
 import io.argosy.client.ReceivedMessage;

@@ -1,7 +1,8 @@
 package io.argosy.cli.messages;
 
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.output.ControlCharacters;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.ControlCharacters;
+import io.argosy.admin.query.ShownMessage;
 import java.util.Map;
 import java.util.function.Function;
 

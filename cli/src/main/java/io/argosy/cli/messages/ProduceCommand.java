@@ -3,16 +3,17 @@ package io.argosy.cli.messages;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.ClusterClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.ExitCodes;
+import io.argosy.admin.MissingTopic;
+import io.argosy.admin.QueueReading;
+import io.argosy.admin.Reachability;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.format.PastTime;
 import io.argosy.cli.basics.DurationConverter;
-import io.argosy.cli.basics.ExitCodes;
-import io.argosy.cli.basics.PastTime;
 import io.argosy.cli.basics.StopHook;
-import io.argosy.cli.connection.ClusterClient;
-import io.argosy.cli.connection.MissingTopic;
 import io.argosy.cli.connection.OnCluster;
-import io.argosy.cli.connection.Reachability;
-import io.argosy.cli.output.Output;
 import io.argosy.cli.output.Progress;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Compression;
@@ -289,7 +290,7 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
             boolean isNew = isNewTopic(client);
             SendReceipt receipt = send(client, text);
             tellOfTopic(isNew);
-            ObjectNode body = Output.object()
+            ObjectNode body = Json.object()
                     .put("messageId", receipt.messageId())
                     .put("topic", topic)
                     .put("brokerGroup", receipt.queue().group())
@@ -346,7 +347,7 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
     /** Without a leader a message is refused or its outcome unknown; a leader that has no room for it says so. */
     private RuntimeException explained(ArgosyException failure) {
         if (failure instanceof ArgosyException.Refused) {
-            return MissingTopic.explain(failure, topic, common);
+            return MissingTopic.explain(failure, topic, common.access());
         }
         boolean busy = failure instanceof ArgosyException.Busy;
         // The client's own words have no code.
@@ -441,7 +442,7 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
         long sent = progress.count();
         common.show(
                 "OneWayReport",
-                Output.object()
+                Json.object()
                         .put("topic", topic)
                         .put("sent", sent)
                         .put("refused", refused)

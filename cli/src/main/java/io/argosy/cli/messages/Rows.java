@@ -2,7 +2,7 @@ package io.argosy.cli.messages;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.CommandFailure;
 import io.argosy.cli.messages.LineSource.Line;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,10 +1,11 @@
 package io.argosy.cli.messages;
 
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.basics.ExitCodes;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.EachBrokerGroup;
-import io.argosy.cli.connection.EachBrokerGroup.Part;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.ExitCodes;
+import io.argosy.admin.query.ShownMessage;
 import io.argosy.cli.connection.OnCluster;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.FindMessagesRequest;
@@ -66,7 +67,7 @@ public final class TailCommand extends OnCluster implements Callable<Integer> {
         PrintFormat chosen = PrintFormat.of(format == null ? "%t  %k  %v" : format);
         FindMessagesRequest.Builder request = FindMessagesRequest.newBuilder().setTopic(topic);
         filter.into(request);
-        EachBrokerGroup each = new EachBrokerGroup(common);
+        EachBrokerGroup each = new EachBrokerGroup(common::say);
         try (AdminClient admin = common.admin()) {
             List<Group> groups = admin.groups();
             List<ShownMessage> last = new ArrayList<>();

@@ -1,30 +1,21 @@
 package io.argosy.cli.messages;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.query.CountTimers;
+import io.argosy.admin.query.ListTimers;
 import io.argosy.cli.basics.CommandGroup;
 import io.argosy.cli.basics.DurationConverter;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.EachBrokerGroup;
-import io.argosy.cli.connection.EachBrokerGroup.Part;
 import io.argosy.cli.connection.OnBrokerGroup;
 import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.output.Fields;
-import io.argosy.cli.output.Look;
-import io.argosy.cli.output.Output;
+import io.argosy.cli.output.Table;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.proto.v1.CountTimersRequest;
-import io.argosy.proto.v1.CountTimersResponse;
-import io.argosy.proto.v1.ListTimersRequest;
-import io.argosy.proto.v1.ListTimersResponse;
 import io.argosy.proto.v1.RecallTimerRequest;
-import io.argosy.proto.v1.TimerInfo;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.LongStream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -47,7 +38,7 @@ public final class TimerCommand extends CommandGroup {
             footer = "argosy timer list reminders --count 20")
     static final class ListNext extends OnEachGroup {
         @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "List only messages for this topic")
-        private @Nullable String topic;
+        private String topic = "";
 
         @Option(
                 names = {"-n", "--count"},
@@ -68,32 +59,8 @@ public final class TimerCommand extends CommandGroup {
 
         @Override
         protected void run(AdminClient admin, EachBrokerGroup each) {
-            ListTimersRequest request = ListTimersRequest.newBuilder()
-                    .setTopic(topic == null ? "" : topic)
-                    .setLimit(count)
-                    .setKey(key)
-                    .build();
-            List<Row> rows = EachBrokerGroup.rows(
-                    each.ask(admin, stub -> stub.listTimers(request)), ListTimersResponse::getTimersList, Row::new);
-            // A broker of an earlier release does not look at keys.
-            rows.removeIf(row -> !key.isEmpty() && !row.timer.getKeysList().contains(key));
-            common.output().list("Timer", rows, FIELDS);
+            common.output().list(new ListTimers(topic, key, count).run(admin, each));
         }
-
-        private record Row(TimerInfo timer, String brokerGroup) {}
-
-        private static final Fields<Row> FIELDS = new Fields<Row>()
-                .both(
-                        "ID",
-                        "messageId",
-                        row -> row.timer.getMessageId(),
-                        Look.PLAIN.at(2).leftOut(1))
-                .both("TOPIC", "topic", row -> row.timer.getTopic(), Look.PLAIN.at(1))
-                .json("brokerGroup", Row::brokerGroup)
-                .both("DUE", "due", row -> Instant.ofEpochMilli(row.timer.getDueMillis()))
-                .both("HANDLE", "recallHandle", row -> row.timer.getRecallHandle(), Look.HANDLE.at(4))
-                .json("keys", row -> row.timer.getKeysList())
-                .column("KEYS", row -> String.join(" ", row.timer.getKeysList()), Look.PLAIN.leftOut(2));
     }
 
     /** {@code argosy timer histogram}. */
@@ -125,41 +92,13 @@ public final class TimerCommand extends CommandGroup {
 
         @Override
         protected void run(AdminClient admin, EachBrokerGroup each) {
-            CountTimersRequest request = CountTimersRequest.newBuilder()
-                    .setSpanMillis(per.toMillis())
-                    .setBuckets(count)
-                    .build();
-            long[] counts = new long[count];
-            long all = 0;
-            long fromMillis = 0;
-            for (Part<CountTimersResponse> part : each.ask(admin, stub -> stub.countTimers(request))) {
-                all += part.answer().getAll();
-                fromMillis = part.answer().getFromMillis();
-                for (int i = 0; i < part.answer().getCountsCount(); i++) {
-                    counts[i] += part.answer().getCounts(i);
-                }
-            }
-            show(counts, all, fromMillis);
-        }
-
-        private record Line(String from, long messages) {}
-
-        private static final Fields<Line> LINES =
-                new Fields<Line>().both("FROM", "from", Line::from).both("MESSAGES", "messages", Line::messages);
-
-        private void show(long[] counts, long all, long fromMillis) {
-            List<Line> lines = new ArrayList<>();
-            for (int i = 0; i < counts.length; i++) {
-                Instant from = Instant.ofEpochMilli(fromMillis + i * per.toMillis());
-                lines.add(new Line(from.toString(), counts[i]));
-            }
-            ObjectNode body = Output.object().put("all", all);
-            body.set("counts", LINES.array(lines));
-            // Older brokers count recalled messages in the lines and not in the total.
-            long later = Math.max(0, all - LongStream.of(counts).sum());
-            body.put("later", later);
-            lines.add(new Line("later", later));
-            common.tell("Timers", body, LINES.table(lines) + "total pending: " + all);
+            CountTimers.Result counts = new CountTimers(per, count).run(admin, each);
+            List<CountTimers.Line> lines = new ArrayList<>(counts.lines());
+            lines.add(new CountTimers.Line("later", counts.later()));
+            common.tell(
+                    counts.kind(),
+                    counts.json(),
+                    Table.of(CountTimers.LINES, lines) + "total pending: " + counts.all());
         }
     }
 
@@ -184,7 +123,7 @@ public final class TimerCommand extends CommandGroup {
             RecallTimerRequest request =
                     RecallTimerRequest.newBuilder().setRecallHandle(handle).build();
             String id = admin.ask(where, stub -> stub.recallTimer(request)).getMessageId();
-            common.tell("TimerRecalled", Output.object().put("messageId", id), "recalled message " + id);
+            common.tell("TimerRecalled", Json.object().put("messageId", id), "recalled message " + id);
         }
     }
 }

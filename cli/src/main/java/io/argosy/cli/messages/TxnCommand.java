@@ -1,23 +1,15 @@
 package io.argosy.cli.messages;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.query.ListTransactions;
 import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.basics.DurationConverter;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.EachBrokerGroup;
 import io.argosy.cli.connection.OnBrokerGroup;
 import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.output.Fields;
-import io.argosy.cli.output.Look;
-import io.argosy.cli.output.Output;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.FinishTransactionRequest;
-import io.argosy.proto.v1.ListTransactionsRequest;
-import io.argosy.proto.v1.ListTransactionsResponse;
-import io.argosy.proto.v1.TransactionInfo;
-import java.time.Duration;
-import java.util.List;
-import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -60,52 +52,7 @@ public final class TxnCommand extends CommandGroup {
 
         @Override
         protected void run(AdminClient admin, EachBrokerGroup each) {
-            ListTransactionsRequest request = ListTransactionsRequest.newBuilder()
-                    .setParked(parked)
-                    .setLimit(count)
-                    .build();
-            List<Row> rows = EachBrokerGroup.rows(
-                    each.ask(admin, stub -> stub.listTransactions(request)),
-                    ListTransactionsResponse::getTransactionsList,
-                    Row::new);
-            common.output().list("Transaction", rows, FIELDS);
-        }
-
-        private record Row(TransactionInfo open, String brokerGroup) {
-            <V> Optional<V> ofLeader(V value) {
-                return open.getWithoutLeader() ? Optional.empty() : Optional.of(value);
-            }
-        }
-
-        private static final Look UNKNOWN = Look.PLAIN.orElse("?");
-
-        private static final Fields<Row> FIELDS = new Fields<Row>()
-                .both("TRANSACTION", "transactionId", row -> row.open.getTransactionId(), Look.HANDLE.at(4))
-                .both("TOPIC", "topic", row -> row.open.getTopic(), Look.PLAIN.at(2))
-                .json("brokerGroup", Row::brokerGroup)
-                .both(
-                        "MESSAGE ID",
-                        "messageId",
-                        row -> row.open.getMessageId(),
-                        Look.PLAIN.at(3).leftOut(1))
-                .json("keys", row -> row.open.getKeysList())
-                .json("ageMillis", row -> row.open.getAgeMillis())
-                .column("AGE", row -> seconds(row.open.getAgeMillis() / 1000))
-                .both("STATE", "state", row -> row.open.getParked() ? "parked" : "open")
-                .both("ASKED", "checks", row -> row.ofLeader(row.open.getChecks()), UNKNOWN.leftOut(2))
-                .json("nextCheckMillis", row -> row.ofLeader(row.open.getNextCheckMillis()))
-                .column("NEXT", row -> row.ofLeader(next(row.open.getNextCheckMillis())), UNKNOWN.leftOut(3))
-                .column("KEYS", row -> String.join(" ", row.open.getKeysList()), Look.SPARSE);
-
-        private static String next(long millis) {
-            if (millis == 1) {
-                return "awaiting producer"; // The check is due, and no producer of the topic has received it.
-            }
-            return millis == 0 ? "never" : "in " + seconds(1 + millis / 1000);
-        }
-
-        private static String seconds(long seconds) {
-            return DurationConverter.format(Duration.ofSeconds(seconds));
+            common.output().list(new ListTransactions(parked, count).run(admin, each));
         }
     }
 
@@ -130,7 +77,7 @@ public final class TxnCommand extends CommandGroup {
             admin.ask(where, stub -> stub.finishTransaction(request));
             String state = commits() ? "committed" : "rolled back";
             common.tell(
-                    "TransactionEnded", Output.object().put("transactionId", id).put("state", state), state + " " + id);
+                    "TransactionEnded", Json.object().put("transactionId", id).put("state", state), state + " " + id);
         }
     }
 

@@ -1,6 +1,6 @@
 package io.argosy.cli.monitoring;
 
-import io.argosy.console.Limit;
+import io.argosy.admin.health.Limit;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.function.ToDoubleFunction;

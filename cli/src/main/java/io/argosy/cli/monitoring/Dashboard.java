@@ -2,7 +2,7 @@ package io.argosy.cli.monitoring;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.cli.output.Output;
+import io.argosy.admin.format.Json;
 import io.argosy.server.ops.MetricList.Metric;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -65,7 +65,7 @@ final class Dashboard {
     }
 
     String json() {
-        ObjectNode dashboard = Output.object()
+        ObjectNode dashboard = Json.object()
                 .put("title", "Argosy")
                 .put("uid", "argosy")
                 .put("schemaVersion", 39)

@@ -2,10 +2,10 @@ package io.argosy.cli.monitoring;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.health.Limit;
 import io.argosy.cli.basics.CommandGroup;
 import io.argosy.cli.basics.DurationConverter;
-import io.argosy.console.Limit;
 import io.argosy.server.ops.MetricList;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,7 @@
 package io.argosy.cli.output;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.query.Report;
 import java.io.PrintWriter;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -29,7 +30,7 @@ public class OutputOptions {
     }
 
     public final Output output() {
-        return new Output(format, ControlCharacters.shownOn(out()));
+        return new Output(format, StandardOutput.escapedOnTerminal(out()));
     }
 
     /** The same, and control characters reach a terminal. */
@@ -91,5 +92,9 @@ public class OutputOptions {
     public final void say(String text) {
         command.commandLine().getErr().println(text);
         command.commandLine().getErr().flush();
+    }
+
+    public final void show(Report report, Supplier<String> forPeople) {
+        show(report.kind(), report.json(), forPeople);
     }
 }

@@ -1,5 +1,6 @@
 package io.argosy.cli.output;
 
+import io.argosy.admin.format.ControlCharacters;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;

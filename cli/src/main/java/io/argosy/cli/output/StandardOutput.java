@@ -2,7 +2,8 @@ package io.argosy.cli.output;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.argosy.cli.basics.FileProblem;
+import io.argosy.admin.FileProblem;
+import io.argosy.admin.format.ControlCharacters;
 import java.io.BufferedWriter;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -107,5 +108,12 @@ public final class StandardOutput extends PrintWriter {
         public void close() throws IOException {
             out.close();
         }
+    }
+
+    /** Escapes control characters if the writer is a terminal. */
+    public static PrintWriter escapedOnTerminal(PrintWriter out) {
+        return out instanceof StandardOutput standard && standard.kind() == Kind.TERMINAL
+                ? ControlCharacters.escaping(out)
+                : out;
     }
 }

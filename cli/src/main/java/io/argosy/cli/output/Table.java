@@ -1,5 +1,7 @@
 package io.argosy.cli.output;
 
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Fields.Heading;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -12,7 +14,7 @@ import picocli.CommandLine.Model.UsageMessageSpec;
  * A table for people: columns as wide as their widest cell, numbers right-aligned. Wide characters count twice, as a
  * terminal shows them.
  */
-final class Table {
+public final class Table {
 
     private static final String GAP = "  ";
     /** Columns of text give way to a narrow terminal down to this. */
@@ -21,15 +23,12 @@ final class Table {
     private static final int ENDLESS = 1_000_000;
     private static final Pattern NUMBER = Pattern.compile("-|\\d[\\d.,]*");
 
-    /** What is said of a column before there are rows. */
-    record Heading(String title, Look look) {}
-
     /** @param index of its cell in each row */
     private record Column(Heading heading, int index, boolean number, int width) {
 
         int widthMin() {
-            return heading.look.text()
-                    ? Math.min(width, Math.max(TEXT_COLUMNS_MIN, Table.width(heading.title)))
+            return heading.look().text()
+                    ? Math.min(width, Math.max(TEXT_COLUMNS_MIN, Table.width(heading.title())))
                     : width;
         }
 
@@ -47,8 +46,8 @@ final class Table {
         this.columnsMax = columnsMax;
         for (int i = 0; i < headings.size(); i++) {
             Heading heading = headings.get(i);
-            int width = width(heading.title);
-            boolean number = !heading.look.name();
+            int width = width(heading.title());
+            boolean number = !heading.look().name();
             boolean empty = true;
             for (List<String> row : rows) {
                 String cell = row.get(i);
@@ -56,10 +55,14 @@ final class Table {
                 number &= NUMBER.matcher(cell).matches();
                 empty &= cell.isEmpty();
             }
-            if (!empty || !heading.look.sparse()) {
+            if (!empty || !heading.look().sparse()) {
                 columns.add(new Column(heading, i, number, width));
             }
         }
+    }
+
+    public static <T> String of(Fields<T> fields, List<T> items) {
+        return of(fields.headings(), fields.cells(items));
     }
 
     /** As wide as it needs to be, or, on a terminal, as that is. */
@@ -85,13 +88,13 @@ final class Table {
     private void fit() {
         if (isTooWide()) {
             below = columns.stream()
-                    .filter(column -> column.heading.look.handle())
+                    .filter(column -> column.heading.look().handle())
                     .findFirst();
             below.ifPresent(columns::remove);
         }
         columns.stream()
-                .filter(column -> column.heading.look.leftOut() > 0)
-                .sorted(Comparator.comparingInt(column -> column.heading.look.leftOut()))
+                .filter(column -> column.heading.look().leftOut() > 0)
+                .sorted(Comparator.comparingInt(column -> column.heading.look().leftOut()))
                 .toList()
                 .forEach(column -> {
                     if (isTooWide()) {

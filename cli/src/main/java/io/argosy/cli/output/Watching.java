@@ -1,7 +1,7 @@
 package io.argosy.cli.output;
 
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.basics.ExitCodes;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.ExitCodes;
 import io.argosy.cli.basics.StopHook;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;

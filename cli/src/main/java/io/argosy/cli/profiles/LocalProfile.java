@@ -1,10 +1,10 @@
 package io.argosy.cli.profiles;
 
+import io.argosy.admin.Reachability;
 import io.argosy.benchmarks.OptionDefaults;
 import io.argosy.cli.connection.CommonOptions;
 import io.argosy.cli.connection.Profile;
 import io.argosy.cli.connection.Profiles;
-import io.argosy.cli.connection.Reachability;
 import io.argosy.cli.connection.Surroundings;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;

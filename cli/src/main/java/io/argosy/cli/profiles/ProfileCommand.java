@@ -1,15 +1,16 @@
 package io.argosy.cli.profiles;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Json;
 import io.argosy.cli.basics.CommandGroup;
 import io.argosy.cli.connection.MainOptions;
 import io.argosy.cli.connection.OnCluster;
 import io.argosy.cli.connection.Profile;
 import io.argosy.cli.connection.Profiles;
 import io.argosy.cli.connection.Surroundings;
-import io.argosy.cli.output.Fields;
-import io.argosy.cli.output.Output;
 import io.argosy.cli.output.OutputOptions;
+import io.argosy.cli.output.Table;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -103,9 +104,10 @@ public final class ProfileCommand extends CommandGroup {
             }
             common.show(
                     "ProfileCreated",
-                    Output.object().put("name", name).put("file", file.toString()),
-                    () -> Show.FIELDS.table(Show.rows(common.clusterOptions(), common.defaults()::origin)) + "saved in "
-                            + file + "; to select it: argosy profile use " + name + System.lineSeparator());
+                    Json.object().put("name", name).put("file", file.toString()),
+                    () -> Table.of(Show.FIELDS, Show.rows(common.clusterOptions(), common.defaults()::origin))
+                            + "saved in " + file + "; to select it: argosy profile use " + name
+                            + System.lineSeparator());
         }
 
         /** What is no file may be the secret itself: it is neither saved nor repeated. */
@@ -176,7 +178,7 @@ public final class ProfileCommand extends CommandGroup {
             profiles().choose(name);
             common.tell(
                     "ProfileChosen",
-                    Output.object().put("name", name),
+                    Json.object().put("name", name),
                     name.equals(Profiles.NONE)
                             ? "commands use no profile"
                             : "commands use profile " + name + ", at "
@@ -230,7 +232,7 @@ public final class ProfileCommand extends CommandGroup {
         @Override
         public void run() {
             profiles().remove(name);
-            common.tell("ProfileRemoved", Output.object().put("name", name), "removed profile " + name);
+            common.tell("ProfileRemoved", Json.object().put("name", name), "removed profile " + name);
         }
     }
 
@@ -261,7 +263,7 @@ public final class ProfileCommand extends CommandGroup {
                     folder);
             common.tell(
                     "ProfileStarted",
-                    Output.object().put("name", written.name()).put("current", written.isCurrent()),
+                    Json.object().put("name", written.name()).put("current", written.isCurrent()),
                     written.name() + written.words());
         }
     }

@@ -1,8 +1,8 @@
 package io.argosy.cli.secrets;
 
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.basics.FileProblem;
-import io.argosy.cli.output.Output;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.FileProblem;
+import io.argosy.admin.format.Json;
 import io.argosy.cli.output.OutputOptions;
 import io.argosy.wire.auth.ClusterSecret;
 import java.io.IOException;
@@ -46,7 +46,7 @@ public final class SecretCommand implements Runnable {
         }
         common.tell(
                 "ClusterSecret",
-                Output.object().put("file", file.toAbsolutePath().toString()),
+                Json.object().put("file", file.toAbsolutePath().toString()),
                 "secretFile: " + file.toAbsolutePath());
     }
 }

@@ -1,10 +1,10 @@
 package io.argosy.cli.secrets;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.FileProblem;
+import io.argosy.admin.format.Json;
 import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.basics.FileProblem;
-import io.argosy.cli.output.Output;
 import io.argosy.cli.output.OutputOptions;
 import io.argosy.wire.access.SettingsRules;
 import io.argosy.wire.tls.Authority;
@@ -95,7 +95,7 @@ public final class TlsCommand extends CommandGroup {
         }
 
         ObjectNode json(String name) {
-            return Output.object()
+            return Json.object()
                     .put("certificate", certificate(name).toAbsolutePath().toString())
                     .put("key", key(name).toAbsolutePath().toString())
                     .put("authority", certificate(AUTHORITY).toAbsolutePath().toString());
@@ -219,9 +219,7 @@ public final class TlsCommand extends CommandGroup {
 
         @Override
         public void run() {
-            SettingsRules.nameProblem(user).ifPresent(problem -> {
-                throw CommandFailure.usage(problem);
-            });
+            CommandFailure.usageIf(SettingsRules.nameProblem(user));
             Duration valid = folder.valid();
             Authority authority = folder.authority(false);
             try {

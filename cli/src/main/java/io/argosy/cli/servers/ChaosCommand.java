@@ -1,6 +1,6 @@
 package io.argosy.cli.servers;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.CommandFailure;
 import io.argosy.cli.basics.CommandGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Unmatched;

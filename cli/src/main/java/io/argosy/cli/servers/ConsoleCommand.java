@@ -1,11 +1,14 @@
 package io.argosy.cli.servers;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.ClusterAccess;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.Credential;
 import io.argosy.cli.basics.StopHook;
-import io.argosy.cli.connection.Credential;
 import io.argosy.cli.connection.InProcess;
 import io.argosy.cli.connection.MainOptions;
 import io.argosy.cli.connection.OnCluster;
+import io.argosy.console.Backend;
+import io.argosy.console.ClusterReader;
 import io.argosy.console.Console;
 import io.argosy.server.ops.HttpServers;
 import java.io.IOException;
@@ -51,7 +54,7 @@ public final class ConsoleCommand extends OnCluster implements Runnable {
                 common.secretFile().isEmpty(),
                 "the console needs the cluster secret: pass --secret-file or set ARGOSY_SECRET_FILE");
         CountDownLatch stopped = new CountDownLatch(1);
-        Console console = start(common.command(), host, port, common.clusterWords());
+        Console console = start(common.command(), host, port, common.access(), common.clusterWords());
         StopHook hook = new StopHook(() -> {
             console.close();
             stopped.countDown();
@@ -68,15 +71,20 @@ public final class ConsoleCommand extends OnCluster implements Runnable {
 
     /**
      * @param command that shows it
-     * @param cluster the options that say where it is
+     * @param cluster the same access as command-line options, for the commands behind buttons
      */
-    static Console start(CommandSpec command, String host, int port, List<String> cluster) {
+    static Console start(CommandSpec command, String host, int port, ClusterAccess access, List<String> cluster) {
         MainOptions main = MainOptions.of(command).orElseThrow();
         try {
             return Console.start(
                     HttpServers.bind(new InetSocketAddress(host, port), "console"),
-                    new InProcess(main, cluster, Optional.empty()),
-                    (user, secret) -> new InProcess(main, cluster, Optional.of(new Credential(user, secret))),
+                    new Backend(ClusterReader.of(access.unattended()), new InProcess(main, cluster, Optional.empty())),
+                    (name, secret) -> {
+                        Credential user = new Credential(name, secret);
+                        return new Backend(
+                                ClusterReader.of(access.unattended().as(user)),
+                                new InProcess(main, cluster, Optional.of(user)));
+                    },
                     InstantSource.system(),
                     new SecureRandom());
         } catch (IOException | IllegalArgumentException e) {

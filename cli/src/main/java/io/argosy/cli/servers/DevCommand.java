@@ -1,7 +1,8 @@
 package io.argosy.cli.servers;
 
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.basics.FileProblem;
+import io.argosy.admin.ClusterAccess;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.FileProblem;
 import io.argosy.cli.connection.MainOptions;
 import io.argosy.cli.connection.Surroundings;
 import io.argosy.cli.profiles.LocalProfile;
@@ -260,7 +261,8 @@ public final class DevCommand implements Runnable {
     private Console console(DevCluster cluster, DevPorts ports) {
         List<String> where = List.of("--endpoints=" + cluster.endpoints(), "--secret-file=" + cluster.secretFile());
         int port = basePort == null ? ConsoleCommand.PORT_DEFAULT : ports.console();
-        return ConsoleCommand.start(spec, host, DevPorts.isFree(port) ? port : 0, where);
+        ClusterAccess access = ClusterAccess.local(cluster.endpoints(), cluster.secretFile());
+        return ConsoleCommand.start(spec, host, DevPorts.isFree(port) ? port : 0, access, where);
     }
 
     /** A shell command that points other commands at the cluster. */

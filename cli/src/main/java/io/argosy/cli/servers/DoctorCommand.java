@@ -1,15 +1,16 @@
 package io.argosy.cli.servers;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.ExitCodes;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.format.Look;
+import io.argosy.admin.format.Words;
 import io.argosy.broker.BrokerDoctor;
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.basics.ExitCodes;
 import io.argosy.cli.connection.MainOptions;
-import io.argosy.cli.output.Fields;
-import io.argosy.cli.output.Look;
-import io.argosy.cli.output.Output;
 import io.argosy.cli.output.OutputOptions;
-import io.argosy.console.Words;
+import io.argosy.cli.output.Table;
 import io.argosy.server.doctor.Finding;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,9 +65,9 @@ public final class DoctorCommand implements Callable<Integer> {
                         root, MainOptions.surroundingsOf(common.command()).environment())
                 .examine(Optional.ofNullable(config));
         boolean healthy = findings.stream().noneMatch(Finding::isProblem);
-        ObjectNode body = Output.object().put("healthy", healthy);
+        ObjectNode body = Json.object().put("healthy", healthy);
         body.set("checks", CHECKS.array(findings));
-        common.show("Doctor", body, () -> CHECKS.table(findings) + steps(findings));
+        common.show("Doctor", body, () -> Table.of(CHECKS, findings) + steps(findings));
         return healthy ? ExitCodes.OK : ExitCodes.PARTIAL;
     }
 

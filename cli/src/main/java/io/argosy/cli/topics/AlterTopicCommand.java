@@ -1,12 +1,16 @@
 package io.argosy.cli.topics;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.query.Deleted;
+import io.argosy.admin.query.ListTopics;
+import io.argosy.admin.query.TopicPlaces;
 import io.argosy.cli.basics.DurationConverter;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.Deleted;
-import io.argosy.cli.connection.EachBrokerGroup;
-import io.argosy.cli.connection.EachBrokerGroup.Part;
 import io.argosy.cli.connection.OnEachGroup;
+import io.argosy.cli.output.Table;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.TopicChange;
 import io.argosy.proto.v1.AlterTopicRequest;
@@ -120,13 +124,11 @@ final class AlterTopicCommand extends OnEachGroup {
                 admin,
                 List.copyOf(requests.keySet()),
                 where -> admin.ask(where, stub -> stub.alterTopic(requests.get(where))));
-        TopicPlaces after = new TopicPlaces(answers.stream()
-                .map(part -> part.map(AlterTopicResponse::getTopic))
-                .toList());
+        TopicPlaces after = TopicPlaces.of(answers, AlterTopicResponse::getTopic);
         if (TopicChange.isCopied(request.build())) {
             each.leaveTheSilentToCopy(after.newest().getChangedMillis());
         }
-        after.show(common);
+        common.show("Topic", after.json(), () -> Table.of(ListTopics.FIELDS, after.rows()));
         if (retention != null) {
             sayWhatGoesLater(answers.stream().map(Part::answer).toList());
         }
@@ -144,10 +146,10 @@ final class AlterTopicCommand extends OnEachGroup {
                         "note: the retention period of topic %s becomes %s at %s. Messages that will then be deleted: %,d;"
                                 + " to keep them, run 'argosy topic alter --retention %s %s'",
                         name,
-                        DurationConverter.format(Duration.ofMillis(topic.getRetentionMillis())),
+                        Durations.format(topic.getRetentionMillis()),
                         Deleted.time(topic.getOldRetentionUntilMillis()),
                         tooOld,
-                        DurationConverter.format(Duration.ofMillis(topic.getOldRetentionMillis())),
+                        Durations.format(topic.getOldRetentionMillis()),
                         ShownName.last(name))));
     }
 
@@ -155,7 +157,7 @@ final class AlterTopicCommand extends OnEachGroup {
         List<Part<TopicInfo>> places = each.look(
                 admin,
                 groups,
-                where -> TopicCommand.describe(admin, where, name, false).getTopic());
+                where -> admin.at(where).describeTopic(name, false).getTopic());
         if (!TopicChange.isCopied(request.build())) {
             each.requireAll("may have queues of topic " + name + ", so nothing was changed");
         }
@@ -174,9 +176,7 @@ final class AlterTopicCommand extends OnEachGroup {
         int queues = change.getQueueCount() + (more ? topic.queues() : 0);
         TopicChange whole =
                 new TopicChange(change.toBuilder().setQueueCount(queues).build(), places);
-        whole.problem().ifPresent(problem -> {
-            throw CommandFailure.refused(problem);
-        });
+        CommandFailure.refusedIf(whole.problem());
         Map<String, AlterTopicRequest> byName = whole.requests(nowMillis);
         Map<Group, AlterTopicRequest> requests = new LinkedHashMap<>();
         topic.groups().forEach(group -> requests.put(group, byName.get(group.name())));

@@ -1,17 +1,17 @@
 package io.argosy.cli.topics;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.query.Deleted;
 import io.argosy.cli.basics.Confirmation;
-import io.argosy.cli.basics.DurationConverter;
-import io.argosy.cli.basics.ExitCodes;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.Deleted;
-import io.argosy.cli.connection.EachBrokerGroup;
-import io.argosy.cli.connection.EachBrokerGroup.Part;
 import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.output.Output;
 import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.BrokerGroupAdmin;
 import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.DeleteTopicResponse;
 import io.argosy.proto.v1.DescribeTopicResponse;
@@ -95,10 +95,10 @@ final class DeleteTopicCommand extends OnEachGroup {
         List<Part<DescribeTopicResponse>> deleted =
                 places.stream().filter(place -> done.contains(place.group())).toList();
         DescribeTopicResponse before = together(deleted);
-        ObjectNode body = Output.object()
+        ObjectNode body = Json.object()
                 .put("name", name)
                 .put("brokerGroup", EachBrokerGroup.names(deleted))
-                .put("messages", TopicCommand.messages(before))
+                .put("messages", BrokerGroupAdmin.messages(before))
                 .put("waitingMessages", before.getWaitingMessages())
                 .put("openTransactions", before.getOpenTransactions());
         long untilMillis = answers.stream()
@@ -135,7 +135,7 @@ final class DeleteTopicCommand extends OnEachGroup {
                 all.stream().mapToLong(deleted -> deleted.info().getMessages()).sum();
         common.tell(
                 "DeletedTopicGone",
-                Output.object().put("name", name).put("messages", messages),
+                Json.object().put("name", name).put("messages", messages),
                 "permanently purged deleted topic " + name + ": " + count(messages, "message"));
     }
 
@@ -176,9 +176,9 @@ final class DeleteTopicCommand extends OnEachGroup {
     /** Nothing for a user without the right: it is then refused, and noted, for the deletion. */
     private DescribeTopicResponse describe(AdminClient admin, Group where) {
         try {
-            return TopicCommand.describe(admin, where, name, true);
+            return admin.at(where).describeTopic(name, true);
         } catch (CommandFailure e) {
-            if (e.exitCode() == ExitCodes.REFUSED && e.code().isEmpty()) {
+            if (e.isRefused() && e.code().isEmpty()) {
                 return DescribeTopicResponse.getDefaultInstance();
             }
             throw e;
@@ -188,9 +188,9 @@ final class DeleteTopicCommand extends OnEachGroup {
     /** Also refuses what cannot be done before it asks for a confirmation. */
     private String whatGoes() {
         try (AdminClient admin = common.admin()) {
-            EachBrokerGroup each = new EachBrokerGroup(common::say, brokerGroup);
+            EachBrokerGroup each = brokerGroup.each(common::say);
             return whatGoes(
-                    together(places(admin, each, where -> TopicCommand.describe(admin, where, name, true))), forGood);
+                    together(places(admin, each, where -> admin.at(where).describeTopic(name, true))), forGood);
         }
     }
 
@@ -211,7 +211,7 @@ final class DeleteTopicCommand extends OnEachGroup {
         if (topic.hasNewestMessageAgeMillis()) {
             long ageMillis = topic.getNewestMessageAgeMillis();
             text.append("; the newest message is ")
-                    .append(DurationConverter.format(Duration.ofSeconds(ageMillis / 1000)))
+                    .append(Durations.format(Duration.ofSeconds(ageMillis / 1000)))
                     .append(" old");
             if (ageMillis < SENDING_MILLIS) {
                 text.append(". Producers are still sending, so the next message re-creates the topic if"
@@ -231,7 +231,7 @@ final class DeleteTopicCommand extends OnEachGroup {
     /** Such as "3 messages, 20 delayed messages and 1 open transaction". */
     private static String contents(DescribeTopicResponse topic) {
         List<String> parts = new ArrayList<>();
-        parts.add(count(TopicCommand.messages(topic), "message"));
+        parts.add(count(BrokerGroupAdmin.messages(topic), "message"));
         if (topic.getWaitingMessages() > 0) {
             parts.add(count(topic.getWaitingMessages(), "delayed message"));
         }

@@ -1,6 +1,6 @@
 package io.argosy.cli.topics;
 
-import io.argosy.cli.connection.ClusterClient;
+import io.argosy.admin.ClusterClient;
 import io.argosy.cli.connection.CommonOptions;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.ClusterDescription.Group;

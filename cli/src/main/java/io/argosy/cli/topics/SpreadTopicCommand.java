@@ -1,12 +1,13 @@
 package io.argosy.cli.topics;
 
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.basics.ExitCodes;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.EachBrokerGroup;
-import io.argosy.cli.connection.EachBrokerGroup.Part;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.query.ListTopics;
+import io.argosy.admin.query.ListTopics.Row;
+import io.argosy.admin.query.TopicPlaces;
 import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.topics.ListTopicsCommand.Row;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
@@ -61,7 +62,7 @@ final class SpreadTopicCommand extends OnEachGroup {
                 admin,
                 admin.groups(),
                 where -> all
-                        ? admin.askAll(where, AdminClient.TOPICS)
+                        ? admin.at(where).topics()
                         : TopicCommand.find(admin, where, name).stream().toList());
         Map<String, List<Part<TopicInfo>>> topics = new TreeMap<>();
         lists.forEach(list -> list.answer()
@@ -87,7 +88,7 @@ final class SpreadTopicCommand extends OnEachGroup {
                 rows.addAll(new TopicPlaces(parts).rows());
             }
         }
-        common.output().list("Topic", rows, ListTopicsCommand.FIELDS);
+        common.output().list("Topic", rows, ListTopics.FIELDS);
     }
 
     private List<Part<TopicInfo>> spread(
@@ -114,7 +115,7 @@ final class SpreadTopicCommand extends OnEachGroup {
                     without,
                     queues == null ? OptionalInt.empty() : OptionalInt.of(queues));
         } catch (CommandFailure e) {
-            if (!all || e.exitCode() != ExitCodes.REFUSED) {
+            if (!all || !e.isRefused()) {
                 throw e;
             }
             each.leaveOut("topic " + settings.getName(), e);

@@ -1,9 +1,10 @@
 package io.argosy.cli.topics;
 
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.EachBrokerGroup;
-import io.argosy.cli.connection.EachBrokerGroup.Part;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.query.TopicPlaces;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.TopicChange;
 import io.argosy.proto.v1.AdminCode;
@@ -75,9 +76,7 @@ public final class Spreading {
                             + " a user that may manage the topic and describe all its consumer groups, or upgrade the brokers");
             part.answer().getReadersList().forEach(reader -> readers.putIfAbsent(reader.getGroup(), reader));
         }
-        TopicPlaces known = new TopicPlaces(described.stream()
-                .map(part -> part.map(DescribeTopicResponse::getTopic))
-                .toList());
+        TopicPlaces known = TopicPlaces.of(described, DescribeTopicResponse::getTopic);
         SpreadTopicRequest request = SpreadTopicRequest.newBuilder()
                 .setName(topic)
                 .setLike(known.newest().toBuilder().setQueueCount(queues.orElse(Collections.max(known.shares()))))

@@ -1,25 +1,23 @@
 package io.argosy.cli.topics;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.query.DescribeTopic;
+import io.argosy.admin.query.ListTopics;
+import io.argosy.admin.query.TopicPlaces;
 import io.argosy.broker.state.topic.TopicLimits;
-import io.argosy.cli.basics.CommandFailure;
 import io.argosy.cli.basics.CommandGroup;
 import io.argosy.cli.basics.DurationConverter;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.EachBrokerGroup;
-import io.argosy.cli.connection.EachBrokerGroup.Part;
 import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.output.Fields;
-import io.argosy.cli.output.Look;
+import io.argosy.cli.output.Table;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.TopicChange;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.CreateTopicResponse;
-import io.argosy.proto.v1.DescribeTopicRequest;
-import io.argosy.proto.v1.DescribeTopicResponse;
-import io.argosy.proto.v1.QueueInfo;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.name.ShownName;
@@ -53,24 +51,7 @@ public final class TopicCommand extends CommandGroup {
     /** Empty if the broker group does not have it. */
     static Optional<TopicInfo> find(AdminClient admin, Group where, String name) {
         return CommandFailure.unlessMissing(
-                () -> describe(admin, where, name, false).getTopic());
-    }
-
-    /** @param withUse also which groups read it, and how old the newest message is */
-    public static DescribeTopicResponse describe(AdminClient admin, Group where, String name, boolean withUse) {
-        return admin.ask(
-                where,
-                stub -> stub.describeTopic(DescribeTopicRequest.newBuilder()
-                        .setName(name)
-                        .setWithUse(withUse)
-                        .build()));
-    }
-
-    /** Those that can be read. */
-    public static long messages(DescribeTopicResponse topic) {
-        return topic.getQueuesList().stream()
-                .mapToLong(queue -> queue.getMaxOffset() - queue.getMinOffset())
-                .sum();
+                () -> admin.at(where).describeTopic(name, false).getTopic());
     }
 
     /** {@code argosy topic create}. */
@@ -140,9 +121,7 @@ public final class TopicCommand extends CommandGroup {
             List<Integer> shares = Placement.shares(queues == null ? 0 : queues, places.size());
             List<Part<CreateTopicResponse>> answers =
                     each.change(admin, places, where -> create(admin, where, shares.get(places.indexOf(where))));
-            TopicPlaces topic = new TopicPlaces(answers.stream()
-                    .map(part -> part.map(CreateTopicResponse::getTopic))
-                    .toList());
+            TopicPlaces topic = TopicPlaces.of(answers, CreateTopicResponse::getTopic);
             if (answers.stream().map(Part::answer).allMatch(this::isThereAsWanted)) {
                 if (queues != null && queues != topic.queues()) {
                     common.say("argosy: topic " + name + " already exists with " + topic.queues() + " queues, not "
@@ -161,7 +140,7 @@ public final class TopicCommand extends CommandGroup {
                             common, name, part.group().name(), part.answer().getQueueCount());
                 }
             }
-            topic.show(common);
+            common.show("Topic", topic.json(), () -> Table.of(ListTopics.FIELDS, topic.rows()));
         }
 
         /** Those that have it already, and say so; else those that get it. */
@@ -233,31 +212,12 @@ public final class TopicCommand extends CommandGroup {
 
         @Override
         protected void run(AdminClient admin, EachBrokerGroup each) {
-            show(each.ask(admin, each.groups(admin), where -> describe(admin, where, name, false)));
-        }
-
-        /** @param oneOfMany whether the topic is in several broker groups */
-        private record Queue(QueueInfo info, String brokerGroup, boolean oneOfMany) {}
-
-        private static final Fields<Queue> QUEUES = new Fields<Queue>()
-                .both("QUEUE", "queueId", queue -> queue.info.getQueueId())
-                .both("MIN OFFSET", "minOffset", queue -> queue.info.getMinOffset(), Look.PLAIN.leftOut(1))
-                .both("MAX OFFSET", "maxOffset", queue -> queue.info.getMaxOffset())
-                .both("MESSAGES", "messages", queue -> queue.info.getMaxOffset() - queue.info.getMinOffset())
-                .json("brokerGroup", Queue::brokerGroup)
-                .column("BROKER GROUP", queue -> queue.oneOfMany ? queue.brokerGroup : "", Look.SPARSE);
-
-        private void show(List<Part<DescribeTopicResponse>> parts) {
-            TopicPlaces topic = new TopicPlaces(parts.stream()
-                    .map(part -> part.map(DescribeTopicResponse::getTopic))
-                    .toList());
-            List<Queue> rows = EachBrokerGroup.rows(
-                    parts,
-                    DescribeTopicResponse::getQueuesList,
-                    (queue, group) -> new Queue(queue, group, parts.size() > 1));
-            ObjectNode body = topic.json();
-            body.set("queueList", QUEUES.array(rows));
-            common.show("TopicDescription", body, () -> topic.table() + System.lineSeparator() + QUEUES.table(rows));
+            var found = new DescribeTopic(name).run(admin, each);
+            common.show(
+                    found,
+                    () -> Table.of(ListTopics.FIELDS, found.topic().rows())
+                            + System.lineSeparator()
+                            + Table.of(DescribeTopic.QUEUES, found.queues()));
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.argosy.cli.topics;
 
-import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TopicType;
 import java.util.ArrayList;
@@ -17,18 +16,6 @@ final class TopicKinds {
     private static final String PERMISSION = "TOPIC_PERMISSION_";
 
     private TopicKinds() {}
-
-    /** Older programs do not tell it. */
-    static String type(TopicInfo topic) {
-        return topic.getType() == TopicType.TOPIC_TYPE_FIFO ? "fifo" : "normal";
-    }
-
-    static String permission(TopicInfo topic) {
-        return switch (topic.getPermission()) {
-            case TOPIC_PERMISSION_UNSPECIFIED, UNRECOGNIZED -> "read-write";
-            default -> word(topic.getPermission(), PERMISSION);
-        };
-    }
 
     private static String word(Enum<?> value, String prefix) {
         return value.name().substring(prefix.length()).toLowerCase(Locale.ROOT).replace('_', '-');

@@ -1,9 +1,10 @@
 package io.argosy.cli.topics;
 
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.Deleted;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.query.Deleted;
 import io.argosy.cli.connection.Undelete;
 import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.BrokerGroupAdmin;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
 import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.DescribeTopicResponse;
@@ -38,9 +39,9 @@ final class UndeleteTopicCommand extends Undelete {
 
     @Override
     protected Other describe(AdminClient admin, Group where, String taken) {
-        DescribeTopicResponse topic = TopicCommand.describe(admin, where, taken, false);
+        DescribeTopicResponse topic = admin.at(where).describeTopic(taken, false);
         return new Other(
-                TopicCommand.messages(topic),
+                BrokerGroupAdmin.messages(topic),
                 topic.getCanComeBack(),
                 topic.getTopic().getTopicId(),
                 topic.getTopic().getChangedMillis(),

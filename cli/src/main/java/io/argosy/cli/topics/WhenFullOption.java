@@ -1,6 +1,6 @@
 package io.argosy.cli.topics;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.CommandFailure;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.WhenFull;
 import io.argosy.wire.name.ShownName;
@@ -39,10 +39,6 @@ final class WhenFullOption {
                     + " the log is full, the topic deletes its oldest messages. Upgrade the brokers, then run"
                     + " 'argosy topic alter --when-full refuse " + ShownName.last(topic.getName()) + "'");
         }
-    }
-
-    static String text(TopicInfo topic) {
-        return topic.getWhenFull() == WhenFull.WHEN_FULL_REFUSE ? REFUSE : DELETE_OLDEST;
     }
 
     /** For the completion of shells. */

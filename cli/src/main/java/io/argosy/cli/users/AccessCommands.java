@@ -1,15 +1,15 @@
 package io.argosy.cli.users;
 
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.basics.ExitCodes;
-import io.argosy.cli.basics.FileProblem;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.AdminClient.Said;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.AdminClient.Said;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.ExitCodes;
+import io.argosy.admin.FileProblem;
+import io.argosy.admin.SecretDoor;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.query.Enforcement;
 import io.argosy.cli.connection.OnCluster;
-import io.argosy.cli.connection.SecretDoor;
-import io.argosy.cli.output.Output;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.MissingRight;
@@ -19,7 +19,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -34,40 +33,6 @@ import picocli.CommandLine.Parameters;
 public final class AccessCommands {
 
     private AccessCommands() {}
-
-    /** Whether rights count. */
-    enum Mode {
-        OFF(AccessMode.ACCESS_MODE_OFF, "every client may do everything"),
-        LOG(
-                AccessMode.ACCESS_MODE_LOG,
-                "every client may do everything, and 'argosy acl missing' lists the requests that mode"
-                        + " 'on' would reject"),
-        ON(AccessMode.ACCESS_MODE_ON, "clients need an access key, and may do what was granted to their user");
-
-        private final AccessMode told;
-        private final String meaning;
-
-        Mode(AccessMode told, String meaning) {
-            this.told = told;
-            this.meaning = meaning;
-        }
-
-        static Mode of(ClusterSettings settings) {
-            return of(settings.getAccess());
-        }
-
-        static Mode of(AccessMode told) {
-            return switch (told) {
-                case ACCESS_MODE_OFF -> OFF;
-                case ACCESS_MODE_LOG -> LOG;
-                case ACCESS_MODE_ON, UNRECOGNIZED -> ON;
-            };
-        }
-
-        String word() {
-            return name().toLowerCase(Locale.ROOT);
-        }
-    }
 
     /** {@code argosy cluster access}. */
     @Command(
@@ -85,7 +50,7 @@ public final class AccessCommands {
                 paramLabel = "off|log|on",
                 arity = "0..1",
                 description = "New mode (default: show the current mode)")
-        private @Nullable Mode mode;
+        private @Nullable Enforcement mode;
 
         @Option(names = "--yes", description = "Switch to mode 'on' even if clients lack permissions that they need")
         private boolean yes;
@@ -95,37 +60,37 @@ public final class AccessCommands {
             ClusterSettings settings;
             try (AdminClient admin = common.admin()) {
                 SharedSettings shared = new SharedSettings(admin, common);
-                Mode wanted = mode;
+                Enforcement wanted = mode;
                 if (wanted == null) {
                     settings = shared.read();
                 } else {
-                    if (wanted == Mode.ON) {
+                    if (wanted == Enforcement.ON) {
                         shared.requireAll();
-                        requireNothingMissing(admin, Mode.of(shared.read()));
+                        requireNothingMissing(admin, Enforcement.of(shared.read()));
                     }
                     settings = shared.change(editing -> editing.settings
                             .setAccess(wanted.told)
-                            .setSignaturesEnd(editing.settings.getSignaturesEnd() || wanted != Mode.OFF));
+                            .setSignaturesEnd(editing.settings.getSignaturesEnd() || wanted != Enforcement.OFF));
                 }
             }
-            Mode now = Mode.of(settings);
+            Enforcement now = Enforcement.of(settings);
             common.show(
                     "Access",
-                    Output.object().put("access", now.word()),
+                    Json.object().put("access", now.word()),
                     () -> now.word() + ": " + now.meaning + System.lineSeparator()
-                            + (now == Mode.ON && !settings.getSignaturesEnd()
+                            + (now == Enforcement.ON && !settings.getSignaturesEnd()
                                     ? "client signatures do not expire yet: run 'argosy cluster access on' to make them expire"
                                             + System.lineSeparator()
                                     : ""));
         }
 
-        private void requireNothingMissing(AdminClient admin, Mode now) {
-            if (yes || now == Mode.ON) {
+        private void requireNothingMissing(AdminClient admin, Enforcement now) {
+            if (yes || now == Enforcement.ON) {
                 return;
             }
             String anyway = " --yes to enable access control anyway for " + common.cluster();
             CommandFailure.refusedIf(
-                    now == Mode.OFF,
+                    now == Enforcement.OFF,
                     "access control is off, so Argosy cannot tell which clients mode 'on' would reject. To"
                             + " find out, first run 'argosy cluster access log'. Alternatively, add" + anyway);
             AclCommand.Counted counted = AclCommand.missing(admin, common, false);
@@ -182,7 +147,7 @@ public final class AccessCommands {
             }
             common.tell(
                     "SettingsHome",
-                    Output.object().put("home", name),
+                    Json.object().put("home", name),
                     "broker group " + name + " now handles changes to users and permissions");
         }
     }
@@ -243,7 +208,7 @@ public final class AccessCommands {
             }
             common.tell(
                     "ClusterSecret",
-                    Output.object().put("ready", true),
+                    Json.object().put("ready", true),
                     "ready: both cluster secrets can decrypt the users' secrets");
             return ExitCodes.OK;
         }
@@ -263,7 +228,7 @@ public final class AccessCommands {
             }
             common.tell(
                     "ClusterSecret",
-                    Output.object().put("ready", true).put("ended", true),
+                    Json.object().put("ready", true).put("ended", true),
                     "ready: the older cluster secret can no longer decrypt the users' secrets. Now remove the"
                             + " older secret and the --- line from the secret file of each server");
             return ExitCodes.OK;
@@ -283,14 +248,14 @@ public final class AccessCommands {
                                             servers.put(server.getAddress(), "name server " + server.getAddress())));
                 }
             }
-            SecretDoor door = new SecretDoor(newest, common.peerFiles(), admin.timeout());
+            SecretDoor door = new SecretDoor(newest, common.access().peerFiles(), admin.timeout());
             List<String> without = new ArrayList<>();
             List<String> silent = new ArrayList<>();
             servers.forEach((address, name) -> {
                 try {
                     door.connect(address).shutdownNow();
                 } catch (CommandFailure e) {
-                    (e.exitCode() == ExitCodes.REFUSED ? without : silent).add(name);
+                    (e.isRefused() ? without : silent).add(name);
                 }
             });
             Collections.sort(without);

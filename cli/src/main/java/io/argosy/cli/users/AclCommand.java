@@ -1,14 +1,15 @@
 package io.argosy.cli.users;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.AdminClient.Said;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.ExitCodes;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Look;
 import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.basics.ExitCodes;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.AdminClient.Said;
 import io.argosy.cli.connection.CommonOptions;
 import io.argosy.cli.connection.OnCluster;
-import io.argosy.cli.output.Fields;
-import io.argosy.cli.output.Look;
+import io.argosy.cli.output.Table;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.ListMissingRightsRequest;
@@ -283,7 +284,7 @@ public final class AclCommand extends CommandGroup {
                             missing.stream()
                                     .map(right -> FIELDS.json(right).put("otherNamespace", !own.has(right)))
                                     .toList(),
-                            () -> FIELDS.table(missing)
+                            () -> Table.of(FIELDS, missing)
                                     + block(commands)
                                     + (crossing.isEmpty()
                                             ? ""

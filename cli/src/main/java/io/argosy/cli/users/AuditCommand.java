@@ -1,13 +1,13 @@
 package io.argosy.cli.users;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Look;
+import io.argosy.admin.format.PastTime;
 import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.basics.PastTime;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.EachBrokerGroup;
 import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.output.Fields;
-import io.argosy.cli.output.Look;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.ChangeNote;

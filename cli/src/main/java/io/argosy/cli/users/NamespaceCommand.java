@@ -1,15 +1,15 @@
 package io.argosy.cli.users;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.format.ControlCharacters;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Json;
 import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.connection.AdminClient;
 import io.argosy.cli.connection.CommonOptions;
-import io.argosy.cli.connection.EachBrokerGroup;
 import io.argosy.cli.connection.OnCluster;
-import io.argosy.cli.output.ControlCharacters;
-import io.argosy.cli.output.Fields;
-import io.argosy.cli.output.Output;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.wire.name.Namespaces;
@@ -67,7 +67,7 @@ public final class NamespaceCommand extends CommandGroup {
                 return;
             }
             shared.requireAll();
-            List<String> connected = ClientCommand.connected(admin, new EachBrokerGroup(common)).stream()
+            List<String> connected = ClientCommand.connected(admin, new EachBrokerGroup(common::say)).stream()
                     .filter(client -> client.getNamespace().equals(name) && renamed.test(client))
                     .map(Which::describe)
                     .sorted()
@@ -105,9 +105,7 @@ public final class NamespaceCommand extends CommandGroup {
 
         @Override
         public void run() {
-            Namespaces.nameProblem(which.name).ifPresent(problem -> {
-                throw CommandFailure.usage(problem);
-            });
+            CommandFailure.usageIf(Namespaces.nameProblem(which.name));
             try (AdminClient admin = common.admin()) {
                 SharedSettings shared = new SharedSettings(admin, common);
                 if (!shared.read().getNamespacesList().contains(which.name)) {
@@ -149,7 +147,7 @@ public final class NamespaceCommand extends CommandGroup {
             .both("CLIENTS", "clients", Row::clients);
 
     private static ObjectNode json(String name, boolean separate) {
-        return Output.object().put("name", name).put("separate", separate);
+        return Json.object().put("name", name).put("separate", separate);
     }
 
     /** {@code argosy namespace list}. */
@@ -165,7 +163,7 @@ public final class NamespaceCommand extends CommandGroup {
             Map<String, Long> clients;
             try (AdminClient admin = common.admin()) {
                 settings = new SharedSettings(admin, common).read();
-                clients = ClientCommand.connected(admin, new EachBrokerGroup(common)).stream()
+                clients = ClientCommand.connected(admin, new EachBrokerGroup(common::say)).stream()
                         .map(ClientInfo::getNamespace)
                         .filter(name -> !name.isEmpty())
                         .collect(Collectors.groupingBy(name -> name, TreeMap::new, Collectors.counting()));

@@ -2,14 +2,13 @@ package io.argosy.cli.users;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.AdminClient.Said;
+import io.argosy.admin.AtOnce;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.Sealing;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.basics.ExitCodes;
-import io.argosy.cli.connection.AdminClient;
-import io.argosy.cli.connection.AdminClient.Said;
-import io.argosy.cli.connection.AtOnce;
 import io.argosy.cli.connection.CommonOptions;
-import io.argosy.cli.connection.Sealing;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.ClusterSettings;
@@ -192,7 +191,7 @@ final class SharedSettings {
                             + " raft features --raise'"));
                 }
             } catch (CommandFailure e) {
-                if (!admin.hasSecret() && e.exitCode() == ExitCodes.REFUSED) {
+                if (!admin.hasSecret() && e.isRefused()) {
                     throw e; // The user lacks the right, wherever it asks.
                 }
                 silent.add(new CommandFailure(
@@ -262,9 +261,7 @@ final class SharedSettings {
                 }
                 return before;
             }
-            SettingsRules.problem(next).ifPresent(problem -> {
-                throw CommandFailure.refused(problem);
-            });
+            CommandFailure.refusedIf(SettingsRules.problem(next));
             requireEnforced(before, next, parts);
             SettingsStamp stamp = stamp(table.map(SettingsTable::getStamp));
             try {
@@ -442,12 +439,10 @@ final class SharedSettings {
         return groups.stream()
                 .filter(group -> group.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new CommandFailure(
-                        ExitCodes.NOT_REACHABLE,
-                        "the home broker group " + name
-                                + ", which handles changes to users and permissions, is not registered with the name"
-                                + " servers. If that broker group is permanently lost, select another home with 'argosy"
-                                + " cluster home GROUP'"));
+                .orElseThrow(() -> CommandFailure.unreachable("the home broker group " + name
+                        + ", which handles changes to users and permissions, is not registered with the name"
+                        + " servers. If that broker group is permanently lost, select another home with 'argosy"
+                        + " cluster home GROUP'"));
     }
 
     /** Returns false if another change came first. */

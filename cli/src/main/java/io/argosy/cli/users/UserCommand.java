@@ -1,19 +1,19 @@
 package io.argosy.cli.users;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.FileProblem;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.format.Look;
+import io.argosy.admin.format.PastTime;
 import io.argosy.cli.basics.CommandGroup;
 import io.argosy.cli.basics.Confirmation;
-import io.argosy.cli.basics.DurationConverter;
-import io.argosy.cli.basics.FileProblem;
-import io.argosy.cli.basics.PastTime;
-import io.argosy.cli.connection.AdminClient;
 import io.argosy.cli.connection.CommonOptions;
-import io.argosy.cli.connection.EachBrokerGroup;
 import io.argosy.cli.connection.OnCluster;
-import io.argosy.cli.output.Fields;
-import io.argosy.cli.output.Look;
-import io.argosy.cli.output.Output;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.ClusterSettings;
@@ -136,9 +136,7 @@ public final class UserCommand extends CommandGroup {
 
         @Override
         public void run() {
-            SettingsRules.nameProblem(name).ifPresent(problem -> {
-                throw CommandFailure.usage(problem);
-            });
+            CommandFailure.usageIf(SettingsRules.nameProblem(name));
             String secret = given.get(common);
             bring(common, secret, given, editing -> {
                 int at = find(editing.settings.build(), name);
@@ -178,7 +176,7 @@ public final class UserCommand extends CommandGroup {
     }
 
     private static void print(CommonOptions common, String name, String secret, GivenSecret given) {
-        ObjectNode body = Output.object().put("name", name);
+        ObjectNode body = Json.object().put("name", name);
         if (!given.isGiven()) {
             body.put("secret", secret);
         }
@@ -210,7 +208,7 @@ public final class UserCommand extends CommandGroup {
             try (AdminClient admin = common.admin()) {
                 settings = new SharedSettings(admin, common).read();
                 // A broker group that is down leaves out addresses, and no user.
-                ClientCommand.connected(admin, new EachBrokerGroup(common))
+                ClientCommand.connected(admin, new EachBrokerGroup(common::say))
                         .forEach(client -> addresses
                                 .computeIfAbsent(client.getUser(), user -> new HashSet<>())
                                 .add(Addresses.host(client.getAddress())));
@@ -238,8 +236,7 @@ public final class UserCommand extends CommandGroup {
 
             String secrets() {
                 return user.getSecretsCount()
-                        + older.map(millis ->
-                                        ", old one used " + DurationConverter.about(Duration.ofMillis(millis)) + " ago")
+                        + older.map(millis -> ", old one used " + Durations.about(Duration.ofMillis(millis)) + " ago")
                                 .orElse("");
             }
         }
@@ -420,7 +417,7 @@ public final class UserCommand extends CommandGroup {
                         .filter(grant -> !grant.getUser().equals(name))
                         .forEach(editing.settings::addGrants);
             });
-            common.tell("User", Output.object().put("name", name).put("deleted", true), "user " + name + " is deleted");
+            common.tell("User", Json.object().put("name", name).put("deleted", true), "user " + name + " is deleted");
         }
     }
 
@@ -430,7 +427,7 @@ public final class UserCommand extends CommandGroup {
         User user = after.getUsers(at(after, name));
         common.show(
                 "User",
-                LIMITS.into(STATE.into(Output.object().put("name", name), user), user),
+                LIMITS.into(STATE.into(Json.object().put("name", name), user), user),
                 () -> "user " + name + " is changed" + System.lineSeparator() + hint(user, after.getAccess()));
     }
 

@@ -2,6 +2,7 @@ package io.argosy.cli.basics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.admin.format.PastTime;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.List;

@@ -3,6 +3,9 @@ package io.argosy.cli.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.argosy.admin.health.ClusterHealth;
+import io.argosy.admin.health.Leaderless;
+import io.argosy.admin.health.SeenReplica;
 import io.argosy.client.ClusterDescription;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Refused;

@@ -3,8 +3,9 @@ package io.argosy.cli.connection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.cli.basics.CommandFailure;
-import io.argosy.cli.basics.ExitCodes;
+import io.argosy.admin.ClusterClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.ExitCodes;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -6,11 +6,11 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.ExitCodes;
 import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
-import io.argosy.cli.basics.ExitCodes;
-import io.argosy.cli.connection.AdminClient;
 import io.argosy.cli.connection.CommonOptions;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ClusterDescription.Replica;

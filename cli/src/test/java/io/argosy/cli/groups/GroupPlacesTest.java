@@ -2,7 +2,7 @@ package io.argosy.cli.groups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.cli.connection.EachBrokerGroup.Part;
+import io.argosy.admin.EachBrokerGroup.Part;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.ConfigureGroupRequest.Delays;

@@ -6,12 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.argosy.admin.ExitCodes;
+import io.argosy.admin.health.TroubleKind;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
-import io.argosy.cli.basics.ExitCodes;
 import io.argosy.cli.connection.CommonOptions;
 import io.argosy.cli.groups.RemotingSocket.Response;
-import io.argosy.console.TroubleKind;
 import io.argosy.embedded.DevCluster;
 import java.io.IOException;
 import java.nio.file.Path;

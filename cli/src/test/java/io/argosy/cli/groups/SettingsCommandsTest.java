@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.ExitCodes;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.cli.TroubledCluster;
-import io.argosy.cli.basics.ExitCodes;
-import io.argosy.cli.connection.AdminClient;
 import io.argosy.cli.connection.CommonOptions;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.entry;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.CommandFailure;
 import io.argosy.client.Message;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,6 +2,9 @@ package io.argosy.cli.messages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.admin.query.MessageFinder;
+import io.argosy.admin.query.ShownMessage;
+import io.argosy.admin.query.Whereabouts;
 import io.argosy.proto.v1.FoundMessage;
 import java.util.List;
 import java.util.Optional;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.cli.basics.CommandFailure;
+import io.argosy.admin.CommandFailure;
 import io.argosy.cli.messages.LineSource.Line;
 import io.argosy.client.Message;
 import java.io.ByteArrayInputStream;

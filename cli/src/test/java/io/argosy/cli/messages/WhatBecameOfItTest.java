@@ -2,6 +2,10 @@ package io.argosy.cli.messages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.admin.query.ExplainMessage;
+import io.argosy.admin.query.Outcome;
+import io.argosy.admin.query.ShownMessage;
+import io.argosy.admin.query.Whereabouts;
 import io.argosy.proto.v1.ExplainMessageResponse;
 import io.argosy.proto.v1.FoundMessage;
 import io.argosy.proto.v1.LifeEvent;
@@ -127,13 +131,13 @@ final class WhatBecameOfItTest {
         ExplainMessageResponse.Builder young = old.clone();
         young.getEventsBuilder(0).setMillis(Instant.now().toEpochMilli());
 
-        assertThat(ExplainMessageCommand.isParked(old.build())).isTrue();
+        assertThat(new ExplainMessage.Result("g1", old.build()).isParked()).isTrue();
         assertThat(List.of(
                         young,
                         old.clone().setPartial(true),
                         old.clone().addEvents(step("", "WITHDRAWN")),
                         old.clone().addEvents(step("", "COMMITTED"))))
-                .noneMatch(life -> ExplainMessageCommand.isParked(life.build()));
+                .noneMatch(life -> new ExplainMessage.Result("g1", life.build()).isParked());
     }
 
     private static ShownMessage shown(FoundMessage.Builder found) {

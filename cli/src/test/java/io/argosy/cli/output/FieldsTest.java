@@ -2,6 +2,8 @@ package io.argosy.cli.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Look;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +29,7 @@ final class FieldsTest {
 
     @Test
     void theTableHasTheColumnsWhereTheyBelong() {
-        assertThat(fields.table(List.of("ab")).lines())
+        assertThat(Table.of(fields, List.of("ab")).lines())
                 .containsExactly("LETTERS  ABSENT  LENGTH", "x, ab         -       2");
     }
 }

@@ -2,7 +2,9 @@ package io.argosy.cli.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.cli.output.Table.Heading;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Fields.Heading;
+import io.argosy.admin.format.Look;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -23,16 +25,18 @@ final class TableTest {
             new Heading("GROUP", Look.PLAIN.leftOut(1)),
             new Heading("LAG", Look.PLAIN));
 
-    private static final Path CLASSES = Path.of("target/classes");
-
     /** Of all commands, by the class that has it. */
     private static Map<String, List<Heading>> tables() throws IOException, ReflectiveOperationException {
         Map<String, List<Heading>> tables = new TreeMap<>();
-        try (Stream<Path> files = Files.walk(CLASSES.resolve("io/argosy/cli"))) {
-            for (Path file :
-                    files.filter(each -> each.toString().endsWith(".class")).toList()) {
-                String name =
-                        CLASSES.relativize(file).toString().replace('/', '.').replaceFirst("\\.class$", "");
+        try (Stream<Path> cli = Files.walk(Path.of("target/classes"));
+                Stream<Path> library = Files.walk(Path.of("../console/target/classes/io/argosy/admin"))) {
+            for (Path file : Stream.concat(cli, library)
+                    .filter(each -> each.toString().endsWith(".class"))
+                    .toList()) {
+                String name = file.toString()
+                        .replaceFirst(".*target/classes/", "")
+                        .replace('/', '.')
+                        .replaceFirst("\\.class$", "");
                 for (Field field : Class.forName(name).getDeclaredFields()) {
                     if (field.getType() == Fields.class && Modifier.isStatic(field.getModifiers())) {
                         field.setAccessible(true);

@@ -145,7 +145,7 @@ final class ProfilesTest {
         assertThat(OptionDefaults.ofCommand(line.getCommandSpec()).of("endpoints"))
                 .contains("prod:1");
         assertThat(new InProcess(main, List.of("--tls=true"), Optional.empty())
-                        .run(List.of("profile", "show"), false)
+                        .run(List.of("profile", "show"))
                         .out())
                 .contains(DEFAULT, "tls")
                 .doesNotContain("prod", "anna");

@@ -2,8 +2,8 @@ package io.argosy.cli.secrets;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.admin.ExitCodes;
 import io.argosy.cli.ArgosyMain;
-import io.argosy.cli.basics.ExitCodes;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;

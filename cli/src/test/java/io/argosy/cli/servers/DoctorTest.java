@@ -3,8 +3,8 @@ package io.argosy.cli.servers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.admin.ExitCodes;
 import io.argosy.cli.Run;
-import io.argosy.cli.basics.ExitCodes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,7 +2,8 @@ package io.argosy.cli.topics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.cli.connection.EachBrokerGroup.Part;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.query.TopicPlaces;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.TopicInfo;

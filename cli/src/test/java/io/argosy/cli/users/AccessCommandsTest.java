@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.admin.ExitCodes;
 import io.argosy.cli.OperatedCluster;
 import io.argosy.cli.TestClusters;
-import io.argosy.cli.basics.ExitCodes;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Message;

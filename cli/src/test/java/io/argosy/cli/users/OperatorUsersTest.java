@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.admin.ExitCodes;
 import io.argosy.cli.OperatedCluster;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
-import io.argosy.cli.basics.ExitCodes;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.PushConsumer;
 import java.io.IOException;

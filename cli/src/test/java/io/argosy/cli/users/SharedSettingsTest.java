@@ -2,9 +2,9 @@ package io.argosy.cli.users;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.admin.ExitCodes;
 import io.argosy.cli.Run;
 import io.argosy.cli.SettingsGroups;
-import io.argosy.cli.basics.ExitCodes;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.User;
 import java.io.IOException;

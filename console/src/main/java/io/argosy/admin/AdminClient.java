@@ -1,0 +1,417 @@
+package io.argosy.admin;
+
+import com.google.protobuf.Message;
+import io.argosy.client.ClusterDescription;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.ClusterDescription.Replica;
+import io.argosy.client.internal.AdminCalls;
+import io.argosy.client.internal.BrokerGroupAdmin;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.DescribeReplicaRequest;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.wire.auth.ClusterSecret;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Calls of operators: finds the replicas through the cluster's client ports. With the cluster secret the calls go to
+ * the admin ports, else, for a user, to the client ports.
+ */
+public final class AdminClient implements AutoCloseable {
+
+    private static final long PAUSE_NANOS = Duration.ofMillis(200).toNanos();
+    private static final Duration SAY_AFTER = Duration.ofSeconds(1);
+
+    private final ClusterAccess access;
+    private final Duration timeout;
+    private final TimeLeft time;
+    private final AdminDoor door;
+    private final Optional<ClusterSecret> secret;
+    private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
+
+    private AdminClient(ClusterAccess access, Duration timeout, AdminDoor door, Optional<ClusterSecret> secret) {
+        this(access, timeout, door, secret, System::nanoTime);
+    }
+
+    AdminClient(
+            ClusterAccess access,
+            Duration timeout,
+            AdminDoor door,
+            Optional<ClusterSecret> secret,
+            LongSupplier nanoClock) {
+        this.time = new TimeLeft(timeout, nanoClock);
+        this.access = access;
+        this.timeout = timeout;
+        this.door = door;
+        this.secret = secret;
+    }
+
+    /**
+     * @param access must have the cluster secret or a user
+     * @param timeout how long each request is retried
+     */
+    public static AdminClient open(ClusterAccess access, Duration timeout) {
+        Optional<Path> file = access.secretFile();
+        if (file.isEmpty()) {
+
+            return new AdminClient(access, timeout, new UserDoor(access.clientSettings()), Optional.empty());
+        }
+        try {
+            ClusterSecret secret = ClusterSecret.load(file.get());
+            return new AdminClient(
+                    access, timeout, new SecretDoor(secret, access.peerFiles(), timeout), Optional.of(secret));
+        } catch (IOException e) {
+            throw CommandFailure.usage("cannot read the cluster secret in " + file.get() + ": " + FileProblem.of(e));
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** That of the cluster, which users have no need to know. */
+    public ClusterSecret secret() {
+        return secret.orElseThrow(() -> CommandFailure.usage(
+                "this command requires the cluster secret: pass --secret-file or set ARGOSY_SECRET_FILE"));
+    }
+
+    /** Whether it proves the cluster secret, and is no user. */
+    public boolean hasSecret() {
+        return secret.isPresent();
+    }
+
+    /** For secrets of users. */
+    public Sealing sealing() {
+        return door instanceof UserDoor user ? Sealing.by(this, user) : Sealing.with(secret(), new SecureRandom());
+    }
+
+    /** How long a command tries. */
+    public Duration timeout() {
+        return timeout;
+    }
+
+    /** The cluster's groups as its client ports tell. */
+    private ClusterDescription cluster() {
+        try (ClusterClient client = access.client()) {
+            return client.describe(timeout);
+        }
+    }
+
+    /** The group of that name. */
+    public Group group(String name) {
+        return named(groups(), name);
+    }
+
+    /** For what only one broker group can do. */
+    public static Group theOnly(List<Group> groups) {
+        CommandFailure.usageIf(
+                groups.size() > 1, "there are several broker groups, choose one with --broker-group: " + names(groups));
+        return groups.get(0);
+    }
+
+    private static Group named(List<Group> groups, String name) {
+        return groups.stream()
+                .filter(group -> group.name().equals(name))
+                .findFirst()
+                .orElseThrow(() -> CommandFailure.refused(
+                        "there is no broker group '" + name + "'; the broker groups are: " + names(groups)));
+    }
+
+    /** All there are; fails if there is none, so that an outage does not look like an empty cluster. */
+    public List<Group> groups() {
+        List<Group> groups = cluster().groups();
+        if (groups.isEmpty()) {
+            throw CommandFailure.unreachable(noGroup());
+        }
+        return groups;
+    }
+
+    /** The groups of these names, or without names all there are. */
+    public List<Group> groups(List<String> names) {
+        List<Group> groups = groups();
+        return names.isEmpty()
+                ? groups
+                : names.stream().distinct().map(name -> named(groups, name)).toList();
+    }
+
+    /**
+     * Asks the groups at the same time. One of which name servers hear nothing may have been gone for hours: beside
+     * others it gets one short try.
+     *
+     * @return as {@link AtOnce#ask}
+     */
+    public <T> List<Supplier<T>> atOnce(List<Group> groups, Function<Group, T> question) {
+        boolean someThere = groups.stream().anyMatch(AdminClient::isThere);
+        return AtOnce.ask(
+                groups,
+                group -> someThere && !isThere(group)
+                        ? time.briefly(() -> question.apply(group))
+                        : question.apply(group));
+    }
+
+    /** For what any of them can answer. */
+    public static Group any(List<Group> groups) {
+        return groups.stream().filter(AdminClient::isThere).findFirst().orElse(groups.get(0));
+    }
+
+    private static boolean isThere(Group group) {
+        return group.replicas().stream().anyMatch(Replica::connected);
+    }
+
+    private String noGroup() {
+        return MissingTopic.noGroup(access.endpoints());
+    }
+
+    private static String names(List<Group> groups) {
+        return String.join(", ", groups.stream().map(Group::name).toList());
+    }
+
+    /**
+     * Repeats the question while no replica answers or leads, for as long as the user wants to try. If that is long, it
+     * says what it waits for.
+     */
+    public <T> T patiently(Supplier<T> question) {
+        return patiently(question, CommandFailure::isPassing);
+    }
+
+    /** @param again whether the question may be answered later */
+    public <T> T patiently(Supplier<T> question, Predicate<CommandFailure> again) {
+        return time.once(() -> repeat(question, again));
+    }
+
+    /** All that the steps ask has {@code --timeout} together. */
+    public <T> T inOneTimeout(Supplier<T> steps) {
+        return time.once(steps);
+    }
+
+    private <T> T repeat(Supplier<T> question, Predicate<CommandFailure> again) {
+        boolean said = false;
+        while (true) {
+            try {
+                return question.get();
+            } catch (CommandFailure e) {
+                Duration tried = timeout.minus(time.left());
+                if (!again.test(e) || time.isUp() || Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+                if (!said && tried.compareTo(SAY_AFTER) >= 0) {
+                    said = true;
+                    access.listener().retrying(e.getMessage());
+                }
+                LockSupport.parkNanos(PAUSE_NANOS);
+            }
+        }
+    }
+
+    /** What each replica says of itself, or why it says nothing. */
+    public List<Said<DescribeReplicaResponse>> describeEach(Group group) {
+        return askEach(group.replicas(), stub -> stub.describeReplica(DescribeReplicaRequest.getDefaultInstance()));
+    }
+
+    /** What the replica with this admin address says of itself. */
+    public DescribeReplicaResponse describeAt(String address) {
+        return askAt(address, stub -> stub.describeReplica(DescribeReplicaRequest.getDefaultInstance()));
+    }
+
+    /** What the leader says of the group, or, without one, any replica. */
+    public DescribeReplicaResponse describe(Group group) {
+        return ask(group, stub -> stub.describeReplica(DescribeReplicaRequest.getDefaultInstance()));
+    }
+
+    /**
+     * Asks a replica of the group, the leader first, until one answers. "No leader" is an answer too: what was to be
+     * changed may have been changed before the leader was lost.
+     */
+    public <T extends Message> T ask(Group group, Function<AdminBlockingStub, T> call) {
+        return ask(group, call, AdminCalls::statusOf);
+    }
+
+    /** @param status what to make of an answer, if not what it says itself */
+    public <T> T ask(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
+        return patiently(
+                () -> askOnce(group, call, status),
+                failure -> failure.isPassing() && failure.code().isEmpty());
+    }
+
+    /** The same in one round, for those that have a patience of their own. */
+    public <T extends Message> T askOnce(Group group, Function<AdminBlockingStub, T> call) {
+        return askOnce(group, call, AdminCalls::statusOf);
+    }
+
+    public <T> T askOnce(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
+        return time.once(() -> round(group, call, status));
+    }
+
+    private <T> T round(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
+        List<Replica> order = new ArrayList<>(group.replicas());
+        order.removeIf(replica -> door.address(replica).isEmpty());
+        // Other threads note silence meanwhile, and a sort needs keys that stay.
+        List<Replica> silent = order.stream()
+                .filter(replica -> time.wasSilent(door.address(replica)))
+                .toList();
+        order.sort(Comparator.<Replica, Boolean>comparing(silent::contains)
+                .thenComparing(replica ->
+                        group.leaderId().filter(id -> id == replica.replicaId()).isEmpty()));
+        CommandFailure why = CommandFailure.unreachable("cannot find an admin address for broker group " + group.name()
+                + ": check the 'admin' addresses under 'replicas' in the broker configuration");
+        int whyWeight = 0;
+        for (int i = 0; i < order.size(); i++) {
+            String address = door.address(order.get(i));
+            T answer;
+            try {
+                answer = call(address, i + 1 < order.size(), call);
+            } catch (CommandFailure e) {
+                if (door.refusesForAll() && e.isRefused()) {
+                    throw e;
+                }
+                // Others may be asked all the same. That one is down says less than that it refuses the secret, and
+                // that
+                // less than what those say that answer: they have no leader.
+                int weight = e.isPassing() ? 1 : 2;
+                if (weight > whyWeight) {
+                    why = e;
+                    whyWeight = weight;
+                }
+                if (time.isUp() && time.wasSilent(address)) {
+                    break;
+                }
+                continue;
+            }
+            AdminStatus said = status.apply(answer);
+            if (said.getCode() != AdminCode.ADMIN_CODE_NO_LEADER) {
+                return checked(answer, said);
+            }
+            why = failure(said);
+            whyWeight = 3;
+        }
+        throw why;
+    }
+
+    /** What one replica said, or else why it said nothing. */
+    public record Said<T>(Replica replica, Optional<T> answer, Optional<CommandFailure> failure) {
+
+        /** The replica does not take the caller's secret, or its user lacks the right. */
+        public boolean refused() {
+            return failure.filter(why -> why.isRefused()).isPresent();
+        }
+    }
+
+    /** Asks all of them at once, so that those that are silent cost the time of one; in their order. */
+    public <T extends Message> List<Said<T>> askEach(List<Replica> replicas, Function<AdminBlockingStub, T> call) {
+        return AtOnce.ask(replicas, replica -> askOne(replica, call)).stream()
+                .map(Supplier::get)
+                .toList();
+    }
+
+    private <T extends Message> Said<T> askOne(Replica replica, Function<AdminBlockingStub, T> call) {
+        if (door.address(replica).isEmpty()) {
+            return new Said<>(
+                    replica,
+                    Optional.empty(),
+                    Optional.of(CommandFailure.unreachable(
+                            "the replica advertises no admin address; check its 'admin' address under 'replicas' in"
+                                    + " the broker configuration")));
+        }
+        try {
+            return new Said<>(replica, Optional.of(askAt(door.address(replica), call)), Optional.empty());
+        } catch (CommandFailure e) {
+            return new Said<>(replica, Optional.empty(), Optional.of(e));
+        }
+    }
+
+    /** Returns the typed operations of a broker group. Each request is sent and retried as by {@link #ask}. */
+    public BrokerGroupAdmin at(Group group) {
+        return new BrokerGroupAdmin() {
+            @Override
+            public <Q, R extends Message> R call(MethodDescriptor<Q, R> method, Q request) {
+                return ask(
+                        group,
+                        stub -> ClientCalls.blockingUnaryCall(
+                                stub.getChannel(), method, stub.getCallOptions(), request));
+            }
+        };
+    }
+
+    /** Asks the listener at the address; anything but OK fails. */
+    public <T extends Message> T askAt(String address, Function<AdminBlockingStub, T> call) {
+        T answer = time.once(() -> call(address, false, call));
+        return checked(answer, AdminCalls.statusOf(answer));
+    }
+
+    private <T> T call(String address, boolean othersFollow, Function<AdminBlockingStub, T> call) {
+        secret.ifPresent(ClusterSecret::look); // It may change while a command watches the cluster.
+        ManagedChannel channel = channelTo(address, time.toConnect(address, othersFollow));
+        try {
+            return call.apply(door.prepare(AdminGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(time.toAnswer().toNanos(), TimeUnit.NANOSECONDS)));
+        } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED && channels.remove(address, channel)) {
+                time.noteSilence(address);
+                channel.shutdown(); // A new connection shows sooner than a call whether it is back.
+            }
+            throw door.explain(address, e.getStatus());
+        }
+    }
+
+    private ManagedChannel channelTo(String address, Duration within) {
+        ManagedChannel known = channels.get(address);
+        if (known != null) {
+            return known;
+        }
+        ManagedChannel made = time.connect(address, within, () -> door.connect(address, within));
+        ManagedChannel first = channels.putIfAbsent(address, made);
+        if (first == null) {
+            return made;
+        }
+        made.shutdownNow();
+        return first;
+    }
+
+    private static <T> T checked(T answer, AdminStatus said) {
+        if (said.getCode() != AdminCode.ADMIN_CODE_OK) {
+            throw failure(said);
+        }
+        return answer;
+    }
+
+    private static CommandFailure failure(AdminStatus said) {
+        return new CommandFailure(exitCode(said.getCode()), said.getCode(), said.getMessage());
+    }
+
+    private static int exitCode(AdminCode code) {
+        return switch (code) {
+            case ADMIN_CODE_OK -> ExitCodes.OK;
+            case ADMIN_CODE_INVALID_ARGUMENT,
+                    ADMIN_CODE_NOT_FOUND,
+                    ADMIN_CODE_ALREADY_EXISTS,
+                    ADMIN_CODE_FAILED_PRECONDITION -> ExitCodes.REFUSED;
+            case ADMIN_CODE_NO_LEADER -> ExitCodes.NOT_REACHABLE;
+            case ADMIN_CODE_UNKNOWN_OUTCOME, ADMIN_CODE_INTERNAL, UNRECOGNIZED -> ExitCodes.FAILED;
+        };
+    }
+
+    @Override
+    public void close() {
+        channels.values().forEach(ManagedChannel::shutdownNow);
+    }
+}

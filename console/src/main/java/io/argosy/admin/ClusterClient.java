@@ -1,0 +1,156 @@
+package io.argosy.admin;
+
+import io.argosy.admin.format.Durations;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.ClusterDescription;
+import io.argosy.client.Producer;
+import io.argosy.client.SimpleConsumer;
+import java.time.Duration;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The client ports of the cluster, as all commands use them. A question is asked again for as long as it may succeed
+ * later and the user wants to try: so {@code --timeout} holds in every command.
+ */
+public final class ClusterClient implements AutoCloseable {
+
+    private static final long PAUSE_NANOS = Duration.ofMillis(100).toNanos();
+    private static final Duration LOOK = Duration.ofMillis(500);
+
+    private final ArgosyClient client;
+    private final ClusterAccess access;
+    private final Duration patience;
+    private final long beganNanos = System.nanoTime();
+    private volatile boolean answered;
+
+    /** @param patience for a cluster that takes connections, if that is longer than {@code --timeout} */
+    ClusterClient(ArgosyClient client, ClusterAccess access, Duration patience) {
+        this.client = client;
+        this.access = access;
+        this.patience = patience;
+    }
+
+    /** @throws ArgosyException if it was refused, or if time is up */
+    public <T> T ask(Function<ArgosyClient, T> question) {
+        return ask(access.timeout(), question);
+    }
+
+    /**
+     * The client's own calls have times of their own, some of them longer: what still waits when time is up is
+     * interrupted.
+     *
+     * @param time how long to try; if it is {@code --timeout}, a cluster that takes connections and is only slow has
+     *     the whole patience
+     * @throws ArgosyException if it was refused, or why it did not succeed in time
+     * @throws CommandFailure if there was no answer at all in time
+     */
+    public <T> T ask(Duration time, Function<ArgosyClient, T> question) {
+        AtomicReference<@Nullable ArgosyException> last = new AtomicReference<>();
+        FutureTask<T> answer = new FutureTask<>(() -> insist(question, last));
+        Thread thread = new Thread(answer, "asks the cluster");
+        thread.setDaemon(true);
+        thread.start();
+        try {
+            try {
+                return answer.get(time.toNanos(), TimeUnit.NANOSECONDS);
+            } catch (TimeoutException e) {
+                boolean mayTakeLonger = time.equals(access.timeout());
+                Duration more = mayTakeLonger ? patience.minus(time) : Duration.ZERO;
+                if (more.compareTo(Duration.ZERO) <= 0 || !takesClients()) {
+                    throw e;
+                }
+                return answer.get(more.toNanos(), TimeUnit.NANOSECONDS);
+            }
+        } catch (TimeoutException e) {
+            ArgosyException why = last.get();
+            throw why != null ? why : noAnswer(time);
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e.getCause());
+        } catch (InterruptedException e) {
+            throw CommandFailure.interrupted();
+        } finally {
+            answer.cancel(true);
+        }
+    }
+
+    private CommandFailure noAnswer(Duration time) {
+        String text = "the cluster did not respond within " + Durations.format(time);
+        return CommandFailure.unreachable(Reachability.explain(access, text, answered ? Reachability.LEADERLESS : ""));
+    }
+
+    private <T> T insist(Function<ArgosyClient, T> question, AtomicReference<@Nullable ArgosyException> last) {
+        while (true) {
+            try {
+                T answer = question.apply(client);
+                answered = true;
+                return answer;
+            } catch (ArgosyException e) {
+                if (!e.retryable() || Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+                last.set(e);
+            }
+            LockSupport.parkNanos(PAUSE_NANOS);
+        }
+    }
+
+    /** Whether each broker group has a replica that takes connections; without a leader none does. */
+    private boolean takesClients() {
+        try {
+            return client.describeCluster(LOOK).groups().stream()
+                    .map(group -> group.replicas().stream()
+                            .map(ClusterDescription.Replica::clientAddress)
+                            .collect(Collectors.joining(",")))
+                    .allMatch(addresses -> Reachability.problem(addresses).isEmpty());
+        } catch (ArgosyException e) {
+            return Reachability.problem(access.endpoints()).isEmpty(); // Slow, and perhaps no more than that.
+        }
+    }
+
+    /** For those that have a time of their own. */
+    public <T> T askOnce(Function<ArgosyClient, T> question) {
+        return question.apply(client);
+    }
+
+    public ClusterDescription describe() {
+        return describe(access.timeout());
+    }
+
+    public ClusterDescription describe(Duration time) {
+        try {
+            return ask(time, asked -> asked.describeCluster(time));
+        } catch (ArgosyException.NotReachable e) {
+            // Any server can tell it, whether a replica leads or not.
+            throw CommandFailure.unreachable(Reachability.explain(access, e.getMessage(), ""));
+        }
+    }
+
+    /**
+     * It delivers, or fails, within {@code --timeout}. What was asked before without an answer counts, up to half of
+     * it.
+     */
+    public Producer.Builder producer() {
+        Duration half = access.timeout().dividedBy(2);
+        Duration left = access.timeout().minusNanos(System.nanoTime() - beganNanos);
+        Duration time = answered ? access.timeout() : left.compareTo(half) < 0 ? half : left;
+        return client.producer().deliveryTimeout(time).buffer(64L << 20, time);
+    }
+
+    public SimpleConsumer.Builder simpleConsumer(String group) {
+        return client.simpleConsumer(group);
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+}

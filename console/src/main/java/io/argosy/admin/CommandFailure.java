@@ -1,0 +1,168 @@
+package io.argosy.admin;
+
+import io.argosy.client.ArgosyException;
+import io.argosy.proto.v1.AdminCode;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/** An admin operation or a command failed. The message says why, and what to do next. */
+public final class CommandFailure extends RuntimeException {
+
+    private static final long serialVersionUID = 1L;
+
+    private final int exitCode;
+    private final AdminCode code;
+    private final boolean passing;
+    private final boolean older;
+
+    public CommandFailure(int exitCode, String message) {
+        this(exitCode, AdminCode.ADMIN_CODE_OK, message);
+    }
+
+    /** @param code with which a replica refused */
+    public CommandFailure(int exitCode, AdminCode code, String message) {
+        this(exitCode, code, code == AdminCode.ADMIN_CODE_NO_LEADER, false, message);
+    }
+
+    private CommandFailure(int exitCode, AdminCode code, boolean passing, boolean older, String message) {
+        super(message);
+        this.exitCode = exitCode;
+        this.code = code;
+        this.passing = passing;
+        this.older = older;
+    }
+
+    /** The command line is wrong. */
+    public static CommandFailure usage(String message) {
+        return new CommandFailure(ExitCodes.USAGE, message);
+    }
+
+    /** Fails with {@link #usage} if it is so. */
+    public static void usageIf(boolean wrong, String message) {
+        if (wrong) {
+            throw usage(message);
+        }
+    }
+
+    public static void usageIf(Optional<String> problem) {
+        if (problem.isPresent()) {
+            throw usage(problem.get());
+        }
+    }
+
+    public static void refusedIf(Optional<String> problem) {
+        if (problem.isPresent()) {
+            throw refused(problem.get());
+        }
+    }
+
+    public static CommandFailure refused(String message) {
+        return new CommandFailure(ExitCodes.REFUSED, message);
+    }
+
+    /** The topic or consumer group that the command names does not exist. */
+    public static CommandFailure missing(String message) {
+        return new CommandFailure(ExitCodes.REFUSED, AdminCode.ADMIN_CODE_NOT_FOUND, message);
+    }
+
+    /** Fails with {@link #refused} if it is so. */
+    public static void refusedIf(boolean wrong, String message) {
+        if (wrong) {
+            throw refused(message);
+        }
+    }
+
+    public static CommandFailure failed(String message) {
+        return new CommandFailure(ExitCodes.FAILED, message);
+    }
+
+    public static CommandFailure unreachable(String message) {
+        return new CommandFailure(ExitCodes.NOT_REACHABLE, message);
+    }
+
+    /** Restores the interrupt flag of the current thread, and returns the failure to throw. */
+    public static CommandFailure interrupted() {
+        Thread.currentThread().interrupt();
+        return failed("interrupted");
+    }
+
+    /** Converts an error of the Java client. If the cluster is unreachable, the message names the likely cause. */
+    public static CommandFailure of(ArgosyException failure, Optional<ClusterAccess> cluster) {
+        String message = failure.getMessage();
+        if (failure instanceof ArgosyException.NotReachable) {
+            return unreachable(cluster.map(access -> Reachability.explain(access, message, Reachability.LEADERLESS))
+                    .orElse(message));
+        }
+        return failure instanceof ArgosyException.Refused ? refused(message) : failed(message);
+    }
+
+    /** What is asked does not answer, and may do so in a moment. */
+    public static CommandFailure silent(String message) {
+        return new CommandFailure(ExitCodes.NOT_REACHABLE, AdminCode.ADMIN_CODE_OK, true, false, message);
+    }
+
+    /** What is asked answers, and does not know the question. */
+    public static CommandFailure unknown(String message) {
+        return new CommandFailure(ExitCodes.NOT_REACHABLE, AdminCode.ADMIN_CODE_OK, false, true, message);
+    }
+
+    /** Whether the same question may be answered later, once a server has started or an election is over. */
+    public boolean isPassing() {
+        return passing;
+    }
+
+    /** Whether a broker runs an older program, which cannot do this. */
+    public boolean isOfOlderBroker() {
+        return older;
+    }
+
+    /** With which a replica refused; empty if none did. */
+    public Optional<AdminCode> code() {
+        return code == AdminCode.ADMIN_CODE_OK ? Optional.empty() : Optional.of(code);
+    }
+
+    /** Whether a replica has answered that there is no such thing. */
+    public boolean isMissing() {
+        return code == AdminCode.ADMIN_CODE_NOT_FOUND;
+    }
+
+    public boolean isRefused() {
+        return exitCode == ExitCodes.REFUSED;
+    }
+
+    /** Whether a retry of the same request has the same outcome. */
+    public boolean isPermanent() {
+        return isRefused() || exitCode == ExitCodes.USAGE;
+    }
+
+    public boolean isUnreachable() {
+        return exitCode == ExitCodes.NOT_REACHABLE;
+    }
+
+    /** Returns the response, or nothing if the resource does not exist. */
+    public static <T> Optional<T> unlessMissing(Supplier<T> request) {
+        return unless(CommandFailure::isMissing, request);
+    }
+
+    /** Returns the response, or nothing if the request fails in the tolerated way. */
+    public static <T> Optional<T> unless(Predicate<CommandFailure> tolerated, Supplier<T> request) {
+        try {
+            return Optional.of(request.get());
+        } catch (CommandFailure e) {
+            if (!tolerated.test(e)) {
+                throw e;
+            }
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public String getMessage() {
+        return String.valueOf(super.getMessage());
+    }
+
+    public int exitCode() {
+        return exitCode;
+    }
+}

@@ -1,0 +1,231 @@
+package io.argosy.admin;
+
+import com.google.protobuf.Message;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.AdminCalls;
+import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * Asks several broker groups for their part of an answer or of a change: one that cannot be asked costs its own part
+ * only.
+ */
+public final class EachBrokerGroup {
+
+    private final Consumer<String> say;
+    private final List<String> wanted;
+
+    private boolean partial;
+    /** Groups that could not be asked, and whose part is missing. */
+    private final Set<String> leftOut = new TreeSet<>();
+    /** Those that could not be asked, or have no leader. */
+    private final Set<String> silent = new TreeSet<>();
+
+    /** What one group said. */
+    public record Part<T>(Group group, T answer) {
+        public <R> Part<R> map(Function<T, R> to) {
+            return new Part<>(group, to.apply(answer));
+        }
+    }
+
+    private record Seen<T>(T answer, boolean leaderless) {}
+
+    /** @param say takes what the user should know beside the answers */
+    public EachBrokerGroup(Consumer<String> say) {
+        this(say, List.of());
+    }
+
+    /** @param wanted the names of the broker groups to use; empty for all */
+    public EachBrokerGroup(Consumer<String> say, List<String> wanted) {
+        this.say = say;
+        this.wanted = wanted;
+    }
+
+    /** Those that the command is about. */
+    public List<Group> groups(AdminClient admin) {
+        return admin.groups(wanted);
+    }
+
+    /** Those of them that have the topic; if there is only one, it is not asked. */
+    public List<Group> groupsWith(AdminClient admin, String topic) {
+        List<Group> groups = groups(admin);
+
+        return groups.size() == 1
+                ? groups
+                : look(admin, groups, where -> admin.at(where).describeTopic(topic, false)).stream()
+                        .map(Part::group)
+                        .toList();
+    }
+
+    /** Such as "g1,g2". */
+    public static String names(List<? extends Part<?>> parts) {
+        return parts.stream().map(part -> part.group().name()).collect(Collectors.joining(","));
+    }
+
+    /** As {@link #look}, for what the user reads. Replicas answer without a leader, too: then a note says so. */
+    public <T> List<Part<T>> ask(AdminClient admin, List<Group> groups, Function<Group, T> ask) {
+        List<Part<Seen<T>>> parts =
+                look(admin, groups, group -> new Seen<>(ask.apply(group), isLeaderless(admin, group)));
+        for (Part<Seen<T>> part : parts) {
+            if (part.answer.leaderless) {
+                silent.add(part.group.name());
+                say.accept("note: broker group " + part.group.name()
+                        + " has no leader, so this information may be stale; 'argosy raft status' shows which replicas are"
+                        + " missing");
+            }
+        }
+        return parts.stream().map(part -> part.map(Seen::answer)).toList();
+    }
+
+    /**
+     * Answers of all groups that have one. They are asked at once, so that those that are down cost the time of one.
+     *
+     * @param ask from a thread for each group; fails with {@link CommandFailure}; "not found" is no failure as long as
+     *     another group has it
+     * @throws CommandFailure if no group answers, none has it, or one refuses
+     */
+    public <T> List<Part<T>> look(AdminClient admin, List<Group> groups, Function<Group, T> ask) {
+        return collect(admin, groups, ask, false);
+    }
+
+    /** As {@link #look}, but what one group refuses is left out if another one has done it. */
+    public <T> List<Part<T>> change(AdminClient admin, List<Group> groups, Function<Group, T> change) {
+        return collect(admin, groups, change, true);
+    }
+
+    private <T> List<Part<T>> collect(AdminClient admin, List<Group> groups, Function<Group, T> ask, boolean changes) {
+        List<Part<T>> parts = new ArrayList<>();
+        List<Part<CommandFailure>> failures = new ArrayList<>();
+        List<Supplier<T>> answers = admin.atOnce(groups, ask);
+        for (int i = 0; i < groups.size(); i++) {
+            try {
+                parts.add(new Part<>(groups.get(i), answers.get(i).get()));
+            } catch (CommandFailure e) {
+                if (!changes && isRefusal(e)) {
+                    throw e;
+                }
+                failures.add(new Part<>(groups.get(i), e));
+            }
+        }
+        if (parts.isEmpty() && !failures.isEmpty()) {
+            // A broker group that cannot be asked may have it.
+            throw failures.stream()
+                    .map(Part::answer)
+                    .min(Comparator.comparing(CommandFailure::isMissing).thenComparing(e -> !isRefusal(e)))
+                    .orElseThrow();
+        }
+        for (Part<CommandFailure> failure : failures) {
+            if (isRefusal(failure.answer)) {
+                leaveOut("broker group " + failure.group.name(), failure.answer);
+            } else if (!failure.answer.isMissing()) {
+                silent.add(failure.group.name());
+                leftOut.add(failure.group.name());
+                warn("broker group " + failure.group.name(), failure.answer);
+            }
+        }
+        return parts;
+    }
+
+    private static boolean isRefusal(CommandFailure failure) {
+        return !failure.isMissing() && !failure.isUnreachable();
+    }
+
+    /** The command goes on without a part of what it should do. */
+    public void leaveOut(String what, CommandFailure why) {
+        partial = true;
+        warn(what, why);
+    }
+
+    /** Reports a note or a warning beside the result. */
+    public void say(String note) {
+        say.accept(note);
+    }
+
+    /** The command ends with 5, and has said why. */
+    public void endPartial() {
+        partial = true;
+    }
+
+    private void warn(String what, CommandFailure why) {
+        say.accept("warning: " + what + " was skipped: " + why.getMessage());
+    }
+
+    /** Fails if a group that was asked so far is silent. */
+    public void requireAll(String consequence) {
+        requireAll(consequence, "or select the other broker groups with --broker-group");
+    }
+
+    /** The same, with another way out than to wait. */
+    public void requireAll(String consequence, String otherwise) {
+        if (!silent.isEmpty()) {
+            throw CommandFailure.unreachable(
+                    "broker group " + String.join(", ", silent) + " is unreachable or has no leader, and " + consequence
+                            + ". Try again when that broker group is available, " + otherwise);
+        }
+    }
+
+    /** The command is whole without the groups that could not be asked. */
+    public void doWithoutTheSilent() {
+        leftOut.clear();
+    }
+
+    /**
+     * The same after a change of settings, if other groups can copy it.
+     *
+     * @param changedMillis as the answer tells it; 0 from a group that cannot be copied from
+     */
+    public void leaveTheSilentToCopy(long changedMillis) {
+        if (changedMillis != 0) {
+            leftOut.forEach(name ->
+                    say.accept("note: broker group " + name + " will apply these settings when it is available again"));
+            doWithoutTheSilent();
+        }
+    }
+
+    /** The same of all groups that the command is about; what an answer notes is told. */
+    public <A extends Message> List<Part<A>> ask(AdminClient admin, Function<AdminBlockingStub, A> call) {
+        List<Part<A>> parts = ask(admin, groups(admin), group -> admin.ask(group, call));
+        for (Part<A> part : parts) {
+            String note = AdminCalls.statusOf(part.answer).getMessage();
+            if (!note.isEmpty()) {
+                say.accept("broker group " + part.group.name() + ": " + note);
+            }
+        }
+        return parts;
+    }
+
+    /** The items of all groups, each made to a row with the name of its group; the list can be sorted. */
+    public <T, R> List<R> list(AdminClient admin, Function<Group, List<T>> ask, BiFunction<T, String, R> row) {
+        return rows(ask(admin, groups(admin), ask), items -> items, row);
+    }
+
+    /** The same, of items that are a part of the answers. */
+    public static <A, T, R> List<R> rows(
+            List<Part<A>> parts, Function<A, List<T>> items, BiFunction<T, String, R> row) {
+        return parts.stream()
+                .flatMap(part -> items.apply(part.answer).stream().map(item -> row.apply(item, part.group.name())))
+                .collect(Collectors.toCollection(ArrayList::new));
+    }
+
+    private static boolean isLeaderless(AdminClient admin, Group group) {
+        try {
+            return admin.describe(group).getLeaderId() == 0;
+        } catch (CommandFailure e) {
+            return false; // It has just answered, and that answer is what was asked for.
+        }
+    }
+
+    /** For the whole command. */
+    public int exitCode() {
+        return partial || !leftOut.isEmpty() ? ExitCodes.PARTIAL : ExitCodes.OK;
+    }
+}

@@ -1,0 +1,21 @@
+package io.argosy.admin;
+
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+
+/** What the system says of a file, without the names of classes. */
+public final class FileProblem {
+
+    private FileProblem() {}
+
+    public static String of(IOException failure) {
+        if (failure instanceof NoSuchFileException) {
+            return "no such file";
+        }
+        if (failure instanceof AccessDeniedException) {
+            return "permission denied";
+        }
+        return failure.getMessage() == null ? failure.toString() : failure.getMessage();
+    }
+}

@@ -1,0 +1,198 @@
+package io.argosy.admin;
+
+import io.argosy.admin.format.PastTime;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.QueueRef;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.client.internal.queues.WholeTopic;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads queues of a topic from a place on, each in order. Belongs to no group and acknowledges nothing.
+ *
+ * <p>Tags are compared here, not by the brokers: so it is known at any time how far each queue was read.
+ */
+public final class QueueReading implements AutoCloseable {
+
+    /** The consumer group for browsing messages. The protocol requires one; this group never commits an offset. */
+    public static final String READER_GROUP = "argosy-cli-reader";
+
+    /** Where to begin in a queue. */
+    public interface Start {
+        long in(PullConsumer consumer, QueueRef queue);
+
+        /** Messages before it are not shown. In a shorter queue it may still lie ahead. */
+        default long firstOffset() {
+            return 0;
+        }
+    }
+
+    private final ClusterClient client;
+    private final PullConsumer consumer;
+    private final Set<String> tags;
+    private final long firstOffset;
+    /** Queues that still have something of what there was at the beginning, with the offset at which that ended. */
+    private final Map<QueueRef, Long> unfinished = new HashMap<>();
+
+    private final String topic;
+    /** Empty if only one queue is read. */
+    private final Optional<WholeTopic> whole;
+
+    /**
+     * @param tags empty for all messages
+     * @param queue empty for all queues
+     */
+    public QueueReading(ClusterClient client, String topic, Set<String> tags, Start start, @Nullable Integer queue) {
+        this.client = client;
+        this.topic = topic;
+        this.tags = each(tags);
+        this.firstOffset = start.firstOffset();
+        List<QueueRef> all = client.ask(asked -> asked.queues(topic));
+        List<QueueRef> queues = all.stream()
+                .filter(each -> queue == null || each.queueId() == queue)
+                .toList();
+        if (queues.isEmpty()) {
+            int last = all.stream().mapToInt(QueueRef::queueId).max().orElse(0);
+            throw CommandFailure.usage("topic " + topic + " has no queue " + queue + "; it has "
+                    + (last == 0 ? "only queue 0" : "queues 0 to " + last));
+        }
+        this.consumer = client.ask(asked -> asked.pullConsumer(READER_GROUP).build());
+        this.whole = queue == null ? Optional.of(new WholeTopic(this::beginning, consumer::assign)) : Optional.empty();
+        whole.ifPresent(each -> each.add(queues));
+        try {
+            for (QueueRef each : queues) {
+                begin(each, start);
+            }
+        } catch (ArgosyException e) {
+            consumer.close();
+            throw e;
+        }
+    }
+
+    /** As brokers read them for a group: {@code a || b} is two, and {@code *} all. */
+    private static Set<String> each(Set<String> expressions) {
+        Set<String> tags = new HashSet<>();
+        for (String expression : expressions) {
+            for (String tag : expression.split("\\|\\|", -1)) {
+                tags.add(tag.strip());
+            }
+        }
+        return tags.contains("*") ? Set.of() : tags;
+    }
+
+    private void begin(QueueRef queue, Start start) {
+        long from = client.ask(asked -> start.in(consumer, queue));
+        long end = client.ask(asked -> consumer.endOffset(queue));
+        if (from < end) {
+            unfinished.put(queue, end);
+        }
+        consumer.assign(queue, from);
+    }
+
+    private CompletableFuture<Long> beginning(QueueRef queue) {
+        return CompletableFuture.completedFuture(client.ask(asked -> consumer.beginningOffset(queue)));
+    }
+
+    /** In how many broker groups the topic lies, by the route that the client has. */
+    public static long brokerGroups(ClusterClient client, String topic) {
+        return client.ask(asked -> asked.queues(topic)).stream()
+                .map(QueueRef::group)
+                .distinct()
+                .count();
+    }
+
+    /** Of the oldest message that is kept; refused if there is no such topic. */
+    public static long firstOffset(ArgosyClient client, QueueRef queue) {
+        try (PullConsumer consumer = client.pullConsumer(READER_GROUP).build()) {
+            return consumer.beginningOffset(queue);
+        }
+    }
+
+    /** {@code --from}, as people write it. */
+    public static Start start(String where) {
+        if (where.equals("beginning")) {
+            return PullConsumer::beginningOffset;
+        }
+        if (where.equals("end")) {
+            return PullConsumer::endOffset;
+        }
+        if (where.matches("\\d{1,18}")) {
+            return new FromOffset(Long.parseLong(where));
+        }
+        if (where.matches("-\\d{1,18}")) {
+            return new LastOnes(-Long.parseLong(where));
+        }
+        Instant time = PastTime.of(where)
+                .orElseThrow(() -> CommandFailure.usage("invalid --from " + where
+                        + ": use beginning, end, an offset, -N for the last N messages of each queue, or a time such as "
+                        + PastTime.EXAMPLES));
+        return (consumer, queue) -> consumer.offsetAt(queue, time);
+    }
+
+    private record LastOnes(long count) implements Start {
+        @Override
+        public long in(PullConsumer consumer, QueueRef queue) {
+            return Math.max(consumer.beginningOffset(queue), consumer.endOffset(queue) - count);
+        }
+    }
+
+    private record FromOffset(long firstOffset) implements Start {
+        @Override
+        public long in(PullConsumer consumer, QueueRef queue) {
+            long kept = Math.max(firstOffset, consumer.beginningOffset(queue));
+            return Math.min(kept, consumer.endOffset(queue));
+        }
+    }
+
+    /** Whether everything was read that was there when this began. */
+    public boolean isFinished() {
+        return unfinished.isEmpty();
+    }
+
+    /** Whether nothing is left to read now: if so, a pause is one of the producers, and not of a slow cluster. */
+    public boolean isAtEnd() {
+        return consumer.assigned().stream()
+                .allMatch(queue -> consumer.position(queue) >= client.ask(asked -> consumer.endOffset(queue)));
+    }
+
+    /**
+     * @param onlyOld leaves out what was stored after this began
+     * @return what is to be shown of the next messages; no list if none came in time
+     */
+    public Optional<List<ReceivedMessage>> next(Duration timeout, boolean onlyOld) {
+        if (!onlyOld) {
+            whole.ifPresent(each -> each.follow(client.ask(asked -> asked.queues(topic))));
+        }
+        List<ReceivedMessage> messages = consumer.poll(timeout);
+        if (messages.isEmpty()) {
+            return Optional.empty();
+        }
+        QueueRef queue = messages.get(0).queue();
+        long end = unfinished.getOrDefault(queue, 0L);
+        if (messages.get(messages.size() - 1).queueOffset() + 1 >= end) {
+            unfinished.remove(queue);
+        }
+        return Optional.of(messages.stream()
+                .filter(message -> message.queueOffset() >= firstOffset)
+                .filter(message -> !onlyOld || message.queueOffset() < end)
+                .filter(message ->
+                        tags.isEmpty() || message.tag().filter(tags::contains).isPresent())
+                .toList());
+    }
+
+    @Override
+    public void close() {
+        consumer.close();
+    }
+}

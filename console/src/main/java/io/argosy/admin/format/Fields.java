@@ -1,0 +1,118 @@
+package io.argosy.admin.format;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * What a list tells of each item, named once: as a column of the table, as a field of the JSON, or as both. If a value
+ * is an empty {@link Optional}, its cell is empty, and JSON lacks the field.
+ */
+public final class Fields<T> {
+
+    private final List<Column<T>> columns = new ArrayList<>();
+    private final List<Named<T>> fields = new ArrayList<>();
+
+    /** The title and layout of a table column. */
+    public record Heading(String title, Look look) {}
+
+    private record Column<T>(String title, Function<T, ?> value, Look look) {}
+
+    private record Named<T>(String name, Function<T, ?> value) {}
+
+    /** A column and a field of JSON. */
+    public Fields<T> both(String title, String name, Function<T, ?> value) {
+        return both(title, name, value, Look.PLAIN);
+    }
+
+    public Fields<T> both(String title, String name, Function<T, ?> value, Look look) {
+        return column(title, value, look).json(name, value);
+    }
+
+    public Fields<T> column(String title, Function<T, ?> value) {
+        return column(title, value, Look.PLAIN);
+    }
+
+    public Fields<T> column(String title, Function<T, ?> value, Look look) {
+        columns.add(new Column<>(title, value, look));
+        return this;
+    }
+
+    public Fields<T> json(String name, Function<T, ?> value) {
+        fields.add(new Named<>(name, value));
+        return this;
+    }
+
+    /** A text that JSON lacks if it is empty. */
+    public Fields<T> said(String name, Function<T, String> value) {
+        return json(name, item -> Optional.of(value.apply(item)).filter(text -> !text.isEmpty()));
+    }
+
+    /** All that others tell of a part of the item. */
+    public <P> Fields<T> json(Function<T, P> part, Fields<P> others) {
+        others.fields.forEach(field -> json(field.name, part.andThen(field.value)));
+        return this;
+    }
+
+    public ObjectNode json(T item) {
+        return into(Json.object(), item);
+    }
+
+    /** Adds the fields to those that the body has. */
+    public ObjectNode into(ObjectNode body, T item) {
+        fields.forEach(field -> given(field.value, item).ifPresent(value -> body.set(field.name, Json.tree(value))));
+        return body;
+    }
+
+    /** As a part of something else. */
+    public ArrayNode array(Collection<? extends T> items) {
+        return Json.MAPPER
+                .createArrayNode()
+                .addAll(items.stream().map(this::json).toList());
+    }
+
+    /** Returns the cells of each row. Control characters are escaped, because clients choose some values. */
+    public List<List<String>> cells(List<T> items) {
+        List<Column<T>> shown = shown();
+        return items.stream()
+                .map(item -> shown.stream()
+                        .map(column ->
+                                given(column.value, item).map(Fields::cell).orElse(column.look.absent()))
+                        .map(ControlCharacters::shown)
+                        .toList())
+                .toList();
+    }
+
+    public List<Heading> headings() {
+        return shown().stream()
+                .map(column -> new Heading(column.title, column.look))
+                .toList();
+    }
+
+    private List<Column<T>> shown() {
+        List<Column<T>> shown = new ArrayList<>(columns);
+        shown.removeIf(column -> column.look.place() >= 0);
+        columns.stream()
+                .filter(column -> column.look.place() >= 0)
+                .sorted(Comparator.comparingInt(column -> column.look.place()))
+                .forEach(column -> shown.add(column.look.place(), column));
+        return shown;
+    }
+
+    private static <T> Optional<?> given(Function<T, ?> value, T item) {
+        Object given = value.apply(item);
+        return given instanceof Optional<?> optional ? optional : Optional.of(given);
+    }
+
+    private static String cell(Object value) {
+        return value instanceof Collection<?> many
+                ? many.stream().map(Object::toString).collect(Collectors.joining(", "))
+                : value.toString();
+    }
+}

@@ -1,0 +1,62 @@
+package io.argosy.admin.format;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.OffsetDateTime;
+import java.time.ZoneId;
+import java.time.format.DateTimeParseException;
+import java.util.Optional;
+
+/** Times as people write them. */
+public final class PastTime {
+
+    /** For messages and help. */
+    public static final String EXAMPLES =
+            "2026-01-31T12:00:00Z, 2026-01-31T12:00:00 or 12:00 (local time), 1h (one hour ago), today,"
+                    + " yesterday or 2026-01-31 (local midnight)";
+
+    private PastTime() {}
+
+    /** Empty if it is none. */
+    public static Optional<Instant> of(String text) {
+        return of(text, Instant.now(), ZoneId.systemDefault());
+    }
+
+    public static Optional<Instant> of(String text, Instant now, ZoneId zone) {
+        LocalDate today = LocalDate.ofInstant(now, zone);
+        if (text.equals("today")) {
+            return Optional.of(today.atStartOfDay(zone).toInstant());
+        }
+        if (text.equals("yesterday")) {
+            return Optional.of(today.minusDays(1).atStartOfDay(zone).toInstant());
+        }
+        Optional<Duration> ago = Durations.parse(text.startsWith("-") ? text.substring(1) : text);
+        return ago.isPresent() ? ago.map(now::minus) : exact(text).or(() -> local(text, today, zone));
+    }
+
+    /** Also as the console shows it: without the day if that is today, and without the year if it is this one. */
+    private static Optional<Instant> local(String text, LocalDate today, ZoneId zone) {
+        String whole = text.replaceFirst("^\\d\\d:", today + "T$0")
+                .replaceFirst("^\\d\\d-\\d\\d\\b", today.getYear() + "-$0")
+                .replace(' ', 'T');
+        try {
+            return Optional.of(
+                    whole.contains("T")
+                            ? LocalDateTime.parse(whole).atZone(zone).toInstant()
+                            : LocalDate.parse(whole).atStartOfDay(zone).toInstant());
+        } catch (DateTimeParseException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** With its zone; empty if it is none. */
+    public static Optional<Instant> exact(String text) {
+        try {
+            return Optional.of(OffsetDateTime.parse(text.replace(' ', 'T')).toInstant());
+        } catch (DateTimeParseException e) {
+            return Optional.empty();
+        }
+    }
+}

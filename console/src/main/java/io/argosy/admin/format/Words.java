@@ -1,0 +1,60 @@
+package io.argosy.admin.format;
+
+import java.util.Locale;
+
+/** Figures and names in the sentences of troubles. */
+public final class Words {
+
+    private Words() {}
+
+    /** Such as "1 message" and "5,000 messages". */
+    public static String count(long value, String thing) {
+        return number(value) + " " + thing + (value == 1 ? "" : "s");
+    }
+
+    public static String number(long value) {
+        return String.format(Locale.ROOT, "%,d", value);
+    }
+
+    /** Roughly: things are late by seconds or by a year. */
+    public static String span(double seconds) {
+        if (seconds >= 7_200) {
+            return count(Math.round(seconds / 3_600), "hour");
+        }
+        return seconds >= 120 ? count(Math.round(seconds / 60), "minute") : count(Math.round(seconds), "second");
+    }
+
+    /** Such as "30 messages per second" and "one message every 20 seconds". */
+    public static String pace(double perSecond) {
+        return perSecond > 0 && perSecond <= 0.5
+                ? "one message every " + span(1 / perSecond)
+                : rate(perSecond) + " messages per second";
+    }
+
+    public static String rate(double perSecond) {
+        return perSecond > 0 && perSecond < 10
+                ? String.format(Locale.ROOT, "%.1f", perSecond)
+                : number(Math.round(perSecond));
+    }
+
+    /**
+     * The names as a shell takes them at the end of a command: '|' and a leading '-' are legal in names, and anything
+     * in filters.
+     */
+    public static String last(String... names) {
+        StringBuilder words = new StringBuilder();
+        boolean dash = false;
+        for (String name : names) {
+            dash |= name.startsWith("-");
+            words.append(' ').append(quoted(name));
+        }
+        return dash ? "--" + words : words.substring(1);
+    }
+
+    private static String quoted(String word) {
+        if (!word.matches("[\\w%.|-]+")) {
+            return "'" + word.replace("'", "'\\''") + "'";
+        }
+        return word.indexOf('|') < 0 ? word : '"' + word + '"';
+    }
+}

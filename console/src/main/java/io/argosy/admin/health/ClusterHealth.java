@@ -1,0 +1,367 @@
+package io.argosy.admin.health;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.MissingTopic;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.format.Words;
+import io.argosy.client.ClusterDescription;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.ClusterDescription.Refused;
+import io.argosy.proto.v1.Catchup;
+import io.argosy.proto.v1.DamageReport;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.MemberInfo;
+import io.argosy.proto.v1.PeerProgress;
+import io.argosy.proto.v1.StoppedReplica;
+import io.argosy.wire.tls.OtherCertificate;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * What there is to say of a cluster, a line each: what it is, what is done about it, and what is left to do. Has the
+ * rules for broker groups and replicas.
+ *
+ * @param troubles the worst first
+ */
+public record ClusterHealth(List<Trouble> troubles) {
+
+    public ClusterHealth {
+        troubles = Trouble.worstFirst(troubles);
+    }
+
+    public static ClusterHealth of(ClusterDescription cluster, List<SeenReplica> seen) {
+        List<Trouble> troubles = new ArrayList<>();
+        if (cluster.groups().isEmpty()) {
+            troubles.add(new Trouble(TroubleKind.NO_BROKER, "", MissingTopic.NO_GROUP + MissingTopic.NEXT_STEP));
+        }
+        cluster.groups().forEach(group -> troubles.addAll(of(group, seen)));
+        seen.stream()
+                .flatMap(each -> each.own().stream())
+                .flatMap(own -> own.getCopiesList().stream())
+                .distinct()
+                .forEach(copy -> troubles.add(new Trouble(TroubleKind.NAME_TAKEN, "", copy)));
+        for (Refused refused : cluster.refused()) {
+            String name = refused.groupName() + "/" + refused.replicaId();
+            troubles.add(new Trouble(
+                    TroubleKind.NAME_TAKEN,
+                    name,
+                    "rejected: " + name + " at " + refused.clientAddress() + ": " + refused.reason()));
+        }
+        ServerSecrets secrets = new ServerSecrets(seen);
+        EncryptionNotes encryption = new EncryptionNotes(seen);
+        add(troubles, TroubleKind.SECRETS_DIFFER, secrets.problems());
+        add(troubles, TroubleKind.NAME_SERVER_MISSING, nameServers(seen));
+        add(troubles, TroubleKind.CERTIFICATE_ENDS, encryption.certificates());
+        add(troubles, TroubleKind.UNPROTECTED, rights(seen));
+        add(troubles, TroubleKind.UNPROTECTED, encryption.plaintext());
+        add(troubles, TroubleKind.UNPROTECTED, secrets.notes());
+        cluster.groups().forEach(group -> add(troubles, TroubleKind.UNPROTECTED, fewReplicas(group, seen)));
+        return new ClusterHealth(troubles);
+    }
+
+    private static List<String> fewReplicas(Group group, List<SeenReplica> seen) {
+        long voters = SeenReplica.leaderOf(group, seen).stream()
+                .flatMap(leader -> leader.getMembersList().stream())
+                .filter(MemberInfo::getVoter)
+                .count();
+        String lacks = voters == 1
+                ? "one replica, so its disk holds the only copy of the data"
+                : "two replicas, so it is unavailable if either stops";
+        return voters == 1 || voters == 2
+                ? List.of("broker group " + group.name() + " has " + lacks
+                        + ". Three replicas tolerate one failure: add replicas with 'argosy raft add'")
+                : List.of();
+    }
+
+    /** @param lines name their servers themselves */
+    private static void add(List<Trouble> troubles, TroubleKind kind, List<String> lines) {
+        lines.forEach(line -> troubles.add(new Trouble(kind, "", line)));
+    }
+
+    public ClusterHealth and(List<Trouble> others) {
+        List<Trouble> all = new ArrayList<>(troubles);
+        all.addAll(others);
+        return new ClusterHealth(all);
+    }
+
+    /** Those with which the command ends with 5. */
+    public List<String> problems() {
+        return troubles.stream()
+                .filter(trouble -> trouble.kind().failsStatus())
+                .map(Trouble::line)
+                .toList();
+    }
+
+    /** The others, or some of them if consumer groups have many. */
+    public List<String> notes() {
+        List<Trouble> shown = Trouble.shown(troubles);
+        List<String> notes = shown.stream()
+                .filter(trouble -> !trouble.kind().failsStatus())
+                .map(Trouble::line)
+                .collect(Collectors.toCollection(ArrayList::new));
+        if (shown.size() < troubles.size()) {
+            notes.add((troubles.size() - shown.size())
+                    + " more consumer group issues: -o json lists all of them in 'troubles'");
+        }
+        return notes;
+    }
+
+    private static List<Trouble> of(Group group, List<SeenReplica> seen) {
+        List<SeenReplica> replicas =
+                seen.stream().filter(each -> each.group().equals(group)).toList();
+        if (!replicas.isEmpty() && replicas.stream().allMatch(each -> each.isDown(seen))) {
+            return List.of(new Trouble(
+                    TroubleKind.NO_BROKER,
+                    group.name(),
+                    "broker group " + group.name() + " has no leader, and none of its replicas responds: start "
+                            + replicas.stream().map(SeenReplica::name).collect(Collectors.joining(", "))
+                            + ". Error from " + replicas.get(0).name() + ": "
+                            + replicas.get(0).problem()));
+        }
+        List<Trouble> troubles = new ArrayList<>();
+        leaderless(group, seen).ifPresent(line -> troubles.add(new Trouble(TroubleKind.NO_LEADER, group.name(), line)));
+        for (SeenReplica each : replicas) {
+            absence(each, seen).ifPresent(troubles::add);
+            each.own().ifPresent(own -> troubles.addAll(of(each, own, seen)));
+        }
+        List<DescribeReplicaResponse> answers = answers(group, seen);
+        troubles.addAll(UnreadTroubles.of(answers));
+        int changes = answers.stream()
+                .mapToInt(DescribeReplicaResponse::getRecentLeaderChanges)
+                .max()
+                .orElse(0);
+        if (changes > Limit.LEADER_CHANGES.value()) {
+            troubles.add(
+                    new Trouble(
+                            TroubleKind.LEADER_CHANGES,
+                            group.name(),
+                            "broker group " + group.name() + " had " + changes
+                                    + " leader changes in 10 minutes: check for packet loss between the replicas and for slow disks"));
+        }
+        return troubles;
+    }
+
+    private static List<String> rights(List<SeenReplica> seen) {
+        List<String> notes = new ArrayList<>();
+        List<String> open = seen.stream()
+                .filter(each ->
+                        each.own().filter(DescribeReplicaResponse::getOpenToAll).isPresent())
+                .map(SeenReplica::name)
+                .toList();
+        if (!open.isEmpty()) {
+            notes.add("access control is off, so every client that can reach " + String.join(", ", open)
+                    + " over the network has full access. To enable access control, first run 'argosy cluster"
+                    + " access log'");
+        }
+        seen.stream()
+                .flatMap(each -> each.own().stream())
+                .flatMap(own -> own.getManagedByAllList().stream())
+                .distinct()
+                .forEach(resource -> notes.add("every user may manage " + resource
+                        + "; to undo this, run \"argosy acl revoke '*' manage '" + resource + "'\""));
+        return notes;
+    }
+
+    private static List<String> nameServers(List<SeenReplica> seen) {
+        List<String> notes = new ArrayList<>();
+        Map<String, String> certificates = new TreeMap<>();
+        Map<String, List<String>> unreachable = new TreeMap<>();
+        for (SeenReplica each : seen) {
+            each.own().stream()
+                    .filter(own -> !Leaderless.isEmpty(own))
+                    .flatMap(own -> own.getNameServersList().stream())
+                    .filter(server -> server.getState().equals("UNREACHABLE") && !ServerSecrets.refuses(server))
+                    .forEach(server -> {
+                        unreachable
+                                .computeIfAbsent(server.getAddress(), address -> new ArrayList<>())
+                                .add(each.name());
+                        OtherCertificate.problem(server.getDetail())
+                                .ifPresent(why -> certificates.put(server.getAddress(), why));
+                    });
+        }
+        unreachable.forEach((address, names) -> notes.add("name server " + address + " is unreachable from "
+                + String.join(", ", names) + ": "
+                + (certificates.containsKey(address)
+                        ? "those replicas do not trust the name server's certificate (see their peer.tlsAuthority"
+                                + " setting): " + certificates.get(address)
+                        : "check that the name server is running")));
+        return notes;
+    }
+
+    /** One line for a replica that does not answer its leader or this command, or neither of them. */
+    private static Optional<Trouble> absence(SeenReplica each, List<SeenReplica> seen) {
+        String name = "replica " + each.name();
+        if (each.problem().startsWith(ServerSecrets.ANOTHER)) {
+            return Optional.of(new Trouble(TroubleKind.SECRETS_DIFFER, each.name(), name + ": " + each.problem()));
+        }
+        Optional<StoppedReplica> stopped = each.own().isPresent() ? Optional.empty() : lastWords(each, seen);
+        if (stopped.isPresent()) {
+            return Optional.of(new Trouble(
+                    TroubleKind.REPLICA_DOWN,
+                    each.name(),
+                    name + " shut itself down " + Words.span(stopped.get().getAgeMillis() / 1e3) + " ago, exit code "
+                            + stopped.get().getExitCode() + ": " + stopped.get().getReason() + ". Start it again"));
+        }
+        Optional<Long> silence = each.silence(seen);
+        if (silence.isPresent()) {
+            return Optional.of(silent(
+                    each,
+                    silence.get(),
+                    SeenReplica.leaderOf(each.group(), seen).orElseThrow()));
+        }
+        return each.problem().isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Trouble(
+                        each.isDown(seen) ? TroubleKind.REPLICA_DOWN : TroubleKind.REPLICA_UNASKED,
+                        each.name(),
+                        name + ": " + each.problem()));
+    }
+
+    private static Trouble silent(SeenReplica each, long millis, DescribeReplicaResponse leader) {
+        List<MemberInfo> voters =
+                leader.getMembersList().stream().filter(MemberInfo::getVoter).toList();
+        long answering = voters.stream()
+                .filter(voter -> SeenReplica.progress(leader, voter.getReplicaId())
+                        .filter(PeerProgress::getSilent)
+                        .isEmpty())
+                .count();
+        long spare = Math.max(0, answering - (voters.size() / 2 + 1));
+        ObjectNode figures = Json.object().put("silentMillis", millis).put("spare", spare);
+        return new Trouble(
+                TroubleKind.REPLICA_DOWN,
+                each.name(),
+                "replica " + each.name() + " has been unresponsive for " + Words.span(millis / 1e3)
+                        + ". No data is lost; "
+                        + (spare == 0
+                                ? "if one more replica fails, writes stop."
+                                : spare + " more can fail before writes stop."),
+                each.own().isPresent()
+                        ? "It is running: check the network between it and the other replicas."
+                        : "Start it, or check its machine.",
+                figures.put("runs", each.own().isPresent()));
+    }
+
+    private static List<Trouble> of(SeenReplica each, DescribeReplicaResponse own, List<SeenReplica> seen) {
+        if (each.lostItsStore(seen)) {
+            return List.of(each.trouble(
+                    TroubleKind.DATA_LOST,
+                    " has lost its data: its data directory was emptied or its disk was replaced. Its ID"
+                            + " cannot be reused. Start a replica with a new ID N, then run 'argosy raft replace --replica "
+                            + each.replica().replicaId() + " --with N --peer HOST:PORT'"));
+        }
+        List<Trouble> troubles = new ArrayList<>(new Strain(each, own).troubles(seen));
+        if (!own.getKeptOut().isEmpty()) {
+            troubles.add(
+                    each.trouble(TroubleKind.NAME_TAKEN, " is rejected by the other replicas: " + own.getKeptOut()));
+        }
+        if (own.getDiskState().equals("FULL")) {
+            troubles.add(each.trouble(
+                    TroubleKind.NO_ROOM,
+                    " rejects new messages for all topics: " + whyFull(own)
+                            + " It recovers automatically once there is free space"));
+        }
+        wrongClock(own).ifPresent(text -> troubles.add(each.trouble(TroubleKind.CLOCK_WRONG, ": " + text)));
+        if (own.getDamageCount() > 0) {
+            troubles.add(each.trouble(TroubleKind.DAMAGE, " " + damage(own)));
+        }
+        catchingUp(each, own, seen).ifPresent(text -> troubles.add(each.trouble(TroubleKind.REPLICA_CATCHES_UP, text)));
+        return troubles;
+    }
+
+    private static Optional<String> catchingUp(SeenReplica each, DescribeReplicaResponse own, List<SeenReplica> seen) {
+        if (own.hasCatchup()) {
+            return Optional.of(" is fetching " + progress(own.getCatchup()));
+        }
+        if (own.getHollow() && own.getDamageCount() == 0) {
+            return Optional.of(" is missing the log before entry " + own.getFirstIndex());
+        }
+        return SeenReplica.leaderOf(each.group(), seen)
+                .flatMap(leader -> each.learner(leader)
+                        .filter(peer -> !peer.getCaughtUp())
+                        .map(peer -> " is catching up: it has entries up to " + peer.getMatchIndex() + " of "
+                                + leader.getLastIndex()));
+    }
+
+    private static String whyFull(DescribeReplicaResponse own) {
+        if (own.getDiskBytes() == 0) { // Of an older version.
+            return "its log has reached raft.maxBytes, or its disk is full.";
+        }
+        return own.getLogMaxBytes() > 0 && own.getLogMaxBytes() - own.getLogBytes() < own.getDiskFreeBytes()
+                ? "its log has reached raft.maxBytes (" + own.getLogMaxBytes()
+                        + " bytes). Raise that limit, or find the largest topics with 'argosy topic list'."
+                : "its disk is full, with " + own.getDiskFreeBytes() + " bytes left. Free up disk space.";
+    }
+
+    private static Optional<String> wrongClock(DescribeReplicaResponse own) {
+        long aheadMillis = own.getClockAheadMillis();
+        if (Math.abs(aheadMillis) / 1e3 <= Limit.CLOCK_SECONDS.value()) {
+            return Optional.empty();
+        }
+        String off = "the clock of its machine is " + Words.span(Math.abs(aheadMillis) / 1e3)
+                + (aheadMillis > 0 ? " ahead of " : " behind ");
+        return Optional.of(
+                own.getClocksCompared() > 2
+                        ? off + "those of the other replicas. Message timestamps use the other replicas' time, and this"
+                                + " replica avoids becoming leader. Correct its clock"
+                        : off
+                                + "that of the other replica, so one of the two clocks is wrong. Check the clocks of both machines");
+    }
+
+    /** What a replica told the others before it stopped, if it cannot be asked any more. */
+    public static Optional<StoppedReplica> lastWords(SeenReplica gone, List<SeenReplica> seen) {
+        return lastWords(gone.replica().replicaId(), answers(gone.group(), seen));
+    }
+
+    /** @param answers of the other replicas of its group */
+    public static Optional<StoppedReplica> lastWords(int replicaId, List<DescribeReplicaResponse> answers) {
+        return answers.stream()
+                .flatMap(own -> own.getStoppedList().stream())
+                .filter(stopped -> stopped.getReplicaId() == replicaId)
+                .min(Comparator.comparingLong(StoppedReplica::getAgeMillis));
+    }
+
+    private static List<DescribeReplicaResponse> answers(Group group, List<SeenReplica> seen) {
+        return seen.stream()
+                .filter(each -> each.group().equals(group))
+                .flatMap(each -> each.own().stream())
+                .toList();
+    }
+
+    /** One line, however many places there are: {@code -o json} lists them. */
+    private static String damage(DescribeReplicaResponse own) {
+        List<DamageReport> places = own.getDamageList();
+        long from = places.stream().mapToLong(DamageReport::getFromIndex).min().orElse(0);
+        long to = places.stream().mapToLong(DamageReport::getToIndex).max().orElse(0);
+        String what = "has CORRUPTION on its disk: " + (places.size() == 1 ? "1 place" : places.size() + " places")
+                + " in the log, between entries " + from + " and " + to
+                + ". The corrupted entries are not served from this replica";
+        return own.getMembersCount() > 1
+                ? what + ", and are being repaired from the other replicas; no action is needed"
+                : what + ", and there is no other replica to repair them from";
+    }
+
+    /** Name servers may not know yet of a leader that is gone: the replicas' own word counts more. */
+    private static Optional<String> leaderless(Group group, List<SeenReplica> seen) {
+        List<DescribeReplicaResponse> answers = answers(group, seen);
+        String has = "broker group " + group.name() + " has ";
+        if (answers.stream().allMatch(own -> own.getLeaderId() == 0)) {
+            Optional<String> lacks =
+                    Leaderless.knowsMost(answers).map(knowing -> has + Leaderless.problem(knowing, answers));
+            if (lacks.isPresent()) {
+                return lacks;
+            }
+        }
+        return group.leaderId().isEmpty() ? Optional.of(has + "no leader") : Optional.empty();
+    }
+
+    private static String progress(Catchup catchup) {
+        String of = catchup.getTotalBytes() > 0 ? " of " + catchup.getTotalBytes() : "";
+        return catchup.getWhat() + " from replica " + catchup.getFromReplica() + ": " + catchup.getDoneBytes() + of
+                + " bytes";
+    }
+}

@@ -1,0 +1,73 @@
+package io.argosy.admin.health;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.format.Json;
+import java.util.List;
+import java.util.Optional;
+
+/** Describes the setup mistakes that brokers report for the remoting consumers of a consumer group. */
+public final class ConflictTroubles {
+
+    private static final List<String> FIELDS = List.of("topic", "client", "detail", "otherClient", "otherDetail");
+
+    private static final String ALIGN = "Give all consumers of the group the same subscriptions, or use a separate"
+            + " consumer group for each subscription.";
+
+    private ConflictTroubles() {}
+
+    /**
+     * Returns nothing for a kind of conflict that only a newer broker knows.
+     *
+     * @param conflict as {@code argosy group describe -o json} prints it
+     */
+    public static Optional<Trouble> of(String group, JsonNode conflict) {
+        ObjectNode figures = Json.object();
+        FIELDS.forEach(field -> figures.put(field, conflict.path(field).asText()));
+        String topic = conflict.path("topic").asText();
+        String client = conflict.path("client").asText();
+        String detail = conflict.path("detail").asText();
+        String otherClient = conflict.path("otherClient").asText();
+        String otherDetail = conflict.path("otherDetail").asText();
+        return switch (conflict.path("kind").asText()) {
+            case "SAME_CLIENT_ID" ->
+                Optional.of(new Trouble(
+                        TroubleKind.SAME_CLIENT_ID,
+                        group,
+                        "Two consumers, at " + detail + " and " + otherDetail + ", use the same client ID " + client
+                                + ". Both read the same queues, so their messages are processed twice.",
+                        "Give each process its own instance name, with setInstanceName or -Drocketmq.client.name.",
+                        figures));
+            case "DIFFERENT_TOPICS" ->
+                Optional.of(new Trouble(
+                        TroubleKind.DIFFERENT_TOPICS,
+                        group,
+                        "Consumer " + client + " subscribes to " + topic + ", but consumer " + otherClient
+                                + " does not. No consumer reads the queues of " + topic + " that are assigned to "
+                                + otherClient + ".",
+                        ALIGN,
+                        figures));
+            case "DIFFERENT_FILTERS" ->
+                Optional.of(new Trouble(
+                        TroubleKind.DIFFERENT_FILTERS,
+                        group,
+                        "Consumers share the queues of " + topic + " but use different filters: " + client + " uses "
+                                + detail + ", and " + otherClient + " uses " + otherDetail
+                                + ". Each consumer permanently skips the messages in its queues that only the other"
+                                + " filter matches. A push consumer with a SQL92 filter receives them instead.",
+                        ALIGN,
+                        figures));
+            case "DISJOINT_SUBSCRIPTIONS" ->
+                Optional.of(new Trouble(
+                        TroubleKind.DISJOINT_SUBSCRIPTIONS,
+                        group,
+                        "Consumers have unrelated subscriptions: " + client + " reads " + detail + ", and "
+                                + otherClient + " reads " + otherDetail
+                                + ". Each subscription is served from all queues, but its messages and retries can be"
+                                + " lost while only the other consumers are running.",
+                        "Use a separate consumer group for each subscription.",
+                        figures));
+            default -> Optional.empty();
+        };
+    }
+}

@@ -1,0 +1,414 @@
+package io.argosy.admin.health;
+
+import static io.argosy.admin.format.Words.count;
+import static io.argosy.admin.format.Words.last;
+import static io.argosy.admin.format.Words.number;
+import static io.argosy.admin.format.Words.pace;
+import static io.argosy.admin.format.Words.rate;
+import static io.argosy.admin.format.Words.span;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.health.GroupFacts.Left;
+import io.argosy.admin.health.GroupSum.Pause;
+import io.argosy.admin.health.GroupSum.Unread;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+
+/**
+ * The troubles of consumer groups and of their dead letters. Each rule speaks of what was measured, and of nothing
+ * else: one look tells that a group is late or fails, two looks whether it catches up, and its description which
+ * message or filter is the cause.
+ */
+public final class GroupTroubles {
+
+    private static final int FAILING_MAX = 3;
+
+    private final GroupFacts facts;
+    private final GroupSum seen;
+
+    private GroupTroubles(GroupFacts facts) {
+        this.facts = facts;
+        this.seen = facts.seen();
+    }
+
+    /** Of all these; those with the most messages first. */
+    public static List<Trouble> of(List<GroupFacts> groups, List<LetterSum> letters) {
+        return Stream.concat(
+                        groups.stream()
+                                .sorted(Comparator.comparingLong(GroupFacts::lag)
+                                        .reversed())
+                                .flatMap(facts -> new GroupTroubles(facts).all().stream()),
+                        letters.stream()
+                                .filter(each -> each.known() > 0)
+                                .sorted(Comparator.comparingLong(LetterSum::known)
+                                        .reversed())
+                                .map(GroupTroubles::letters))
+                .toList();
+    }
+
+    /**
+     * What holds up one group, the worst first, then its other troubles; or that it has none.
+     *
+     * @param letters also of other groups
+     * @param ofCluster all that replicas tell of; those count whose figure {@code group} names this one
+     */
+    public static List<Trouble> explain(GroupFacts facts, List<LetterSum> letters, List<Trouble> ofCluster) {
+        GroupTroubles rules = new GroupTroubles(facts);
+        List<Trouble> all = rules.all();
+        ofCluster.stream()
+                .filter(trouble -> trouble.figures().path("group").asText().equals(facts.name()))
+                .forEach(all::add);
+        all.addAll(of(
+                List.of(),
+                letters.stream()
+                        .filter(each -> each.group().equals(facts.name()))
+                        .toList()));
+        return all.isEmpty()
+                ? List.of(rules.trouble(TroubleKind.KEEPS, "The consumer group is keeping up.", "", figures()))
+                : all;
+    }
+
+    private List<Trouble> all() {
+        List<Trouble> troubles = new ArrayList<>();
+        ofState().ifPresent(troubles::add);
+        seen.allFail().forEach((topic, waits) -> troubles.add(allFail(topic, waits)));
+        // Older brokers tell these in the description alone.
+        Stream.concat(seen.refusedFilters().stream(), described("refusedFilters"))
+                .map(this::refused)
+                .distinct()
+                .forEach(troubles::add);
+        seen.conflicts()
+                .forEach(conflict -> ConflictTroubles.of(facts.name(), conflict).ifPresent(troubles::add));
+        triedAgain("failures").limit(FAILING_MAX).forEach(counted -> troubles.add(failure(counted)));
+        triedAgain("failing").limit(FAILING_MAX).forEach(message -> troubles.add(failing(message)));
+        if (described("failures").findAny().isEmpty()
+                && described("failing").findAny().isEmpty()) {
+            seen.failing().forEach((topic, messages) -> troubles.add(failing(topic, messages)));
+        }
+        described("absentFilters")
+                .filter(filter -> filter.path("messages").asLong() > 0
+                        || filter.path("more").asBoolean())
+                .forEach(filter -> troubles.add(absent(filter)));
+        if (facts.described().isMissingNode()) {
+            seen.withoutFilter().forEach((topic, messages) -> troubles.add(absent(topic, messages)));
+        }
+        seen.leftTopics().forEach((topic, unread) -> troubles.add(leftTopic(topic, unread)));
+        // A pause explains the rest.
+        troubles.sort(Comparator.comparing((Trouble trouble) -> trouble.kind() != TroubleKind.PAUSED)
+                .thenComparing(Trouble::kind));
+        return troubles;
+    }
+
+    private Stream<JsonNode> described(String list) {
+        return StreamSupport.stream(facts.described().path(list).spliterator(), false);
+    }
+
+    /** Where everything fails, single messages are no trouble of their own. */
+    private Stream<JsonNode> triedAgain(String list) {
+        return described(list).filter(each -> !seen.allFail().containsKey(text(each, "topic")));
+    }
+
+    private Trouble allFail(String topic, GroupSum.AllFail waits) {
+        String since = waits.since().truncatedTo(ChronoUnit.SECONDS).toString();
+        String failure = described("failures")
+                .filter(counted -> text(counted, "topic").equals(topic))
+                .map(counted -> text(counted, "failure"))
+                .findFirst()
+                .orElse("");
+        return trouble(
+                TroubleKind.ALL_FAIL,
+                "All deliveries from " + topic + " have failed since " + since
+                        + (waits.refused() ? "" : ": not acknowledged in time")
+                        + ". The broker delivers one message every 10 s until a delivery succeeds."
+                        + " No messages are lost within the retention period."
+                        + (failure.isEmpty() ? "" : " Most frequent error: " + failure),
+                "Check the dependencies of the application, such as a database or another service."
+                        + (waits.refused() ? "" : " Also check whether processing exceeds the invisible duration.")
+                        + " If the messages themselves are bad, move each to the dead-letter queue with"
+                        + " 'argosy dlq move', or turn off the backoff with"
+                        + " 'argosy group alter --if-all-fail go-on " + last(facts.name()) + "'."
+                        + " If the outage may outlast the retention period, extend it:"
+                        + " argosy topic alter --retention DURATION " + last(topic),
+                figures()
+                        .put("topic", topic)
+                        .put("since", since)
+                        .put("refused", waits.refused())
+                        .put("failure", failure));
+    }
+
+    private Optional<Trouble> ofState() {
+        return switch (facts.state()) {
+            case UNKNOWN, KEEPS, ALL_FAIL, REFUSED_FILTER, CONFLICT, FAILING, ABSENT_FILTER, LEFT_TOPIC ->
+                Optional.empty();
+            case PAUSED -> seen.pause().map(this::paused);
+            case NO_CONSUMER -> Optional.of(noConsumer());
+            case GROWS -> Optional.of(grows());
+            case STANDS -> Optional.of(stands());
+            case SHRINKS -> Optional.of(shrinks());
+            case LATE -> Optional.of(late());
+        };
+    }
+
+    private Trouble trouble(TroubleKind kind, String what, String next, ObjectNode figures) {
+        return new Trouble(kind, facts.name(), what, next, figures);
+    }
+
+    /** Its sentence begins with how late the group is. */
+    private Trouble behind(TroubleKind kind, String what, String next, ObjectNode figures) {
+        Unread wanted = seen.wanted();
+        String text = "The lag is " + count(wanted.lag(), "message") + ", and the oldest is " + span(wanted.seconds())
+                + " old." + (what.isEmpty() ? "" : " " + what);
+        figures.put("lag", wanted.lag()).put("lagSeconds", wanted.seconds());
+        return facts.backlogHolder()
+                .map(holder -> trouble(
+                        kind,
+                        text + " Consumer " + holder.clientId() + " holds " + count(holder.messages(), "message")
+                                + ", which other consumers cannot receive.",
+                        "Lower that consumer's prefetch limit and restart it (Argosy Java client: cache; RocketMQ:"
+                                + " setMaxCacheMessageCount). " + next,
+                        figures.put("holder", holder.clientId()).put("held", holder.messages())))
+                .orElseGet(() -> trouble(kind, text, next, figures));
+    }
+
+    private Trouble paused(Pause pause) {
+        return trouble(
+                TroubleKind.PAUSED,
+                "The consumer group is paused until " + pause.until()
+                        + (pause.reason().isEmpty() ? "." : ": " + pause.reason() + "."),
+                "To resume now: argosy group resume " + last(facts.name()),
+                figures().put("until", pause.until()).put("reason", pause.reason()));
+    }
+
+    private Trouble noConsumer() {
+        ObjectNode figures = figures();
+        String left = "";
+        if (!facts.left().isEmpty()) {
+            Left last = facts.left().get(0);
+            figures.put("client", last.clientId()).put("at", last.at().toString());
+            left = " The last consumer, " + last.clientId() + ", disconnected at " + time(last) + ".";
+        }
+        return behind(
+                TroubleKind.NO_CONSUMER,
+                "No consumer is connected." + left,
+                "Start a consumer. If the consumer group is no longer needed, delete it: argosy group delete "
+                        + last(facts.name()),
+                figures);
+    }
+
+    private ObjectNode rates() {
+        return figures()
+                .put("taking", facts.taking().orElse(0))
+                .put("arriving", facts.arriving().orElse(0));
+    }
+
+    private Trouble grows() {
+        // Those that said goodbye were replaced, mostly: by a new version of the application.
+        List<Left> lost = facts.left().stream().filter(Left::silent).toList();
+        ObjectNode figures = rates().put("clients", seen.clients()).put("left", lost.size());
+        String rates = count(seen.clients(), "consumer") + (seen.clients() == 1 ? " acknowledges " : " acknowledge ")
+                + pace(facts.taking().orElse(0)) + ", and producers send "
+                + rate(facts.arriving().orElse(0)) + " per second.";
+        if (lost.isEmpty()) {
+            return behind(
+                    TroubleKind.GROWS,
+                    "The lag is growing: " + rates,
+                    "Add consumers, or speed up message processing.",
+                    figures);
+        }
+        Left last = lost.get(0);
+        return behind(
+                TroubleKind.FEWER,
+                count(lost.size(), "consumer") + " timed out in the last hour, most recently at " + time(last) + ". "
+                        + rates,
+                "Find out why " + lost.stream().limit(3).map(Left::clientId).collect(Collectors.joining(", "))
+                        + " stopped, and restore the number of consumers.",
+                figures.put("at", last.at().toString()).put("client", last.clientId()));
+    }
+
+    private Trouble stands() {
+        long inFlight = seen.wanted().inFlight();
+        return behind(
+                TroubleKind.STANDS,
+                "Consumers are connected but are not acknowledging messages. They have " + count(inFlight, "message")
+                        + " in flight.",
+                inFlight > 0
+                        ? "Check the application logs."
+                        : "Check whether their filters match any messages in these topics.",
+                figures().put("inFlight", inFlight).put("clients", seen.clients()));
+    }
+
+    private Trouble shrinks() {
+        double eta = facts.etaSeconds().orElseThrow();
+        double arriving = facts.arriving().orElseThrow();
+        return behind(
+                TroubleKind.SHRINKS,
+                "The consumer group will catch up in " + span(eta) + ": it acknowledges "
+                        + pace(facts.taking().orElseThrow()) + ", and "
+                        + (arriving == 0
+                                ? "no new messages are arriving."
+                                : "producers send " + rate(arriving) + " per second."),
+                "To catch up sooner, add consumers or speed up message processing.",
+                rates().put("etaSeconds", eta));
+    }
+
+    private Trouble late() {
+        if (facts.taking().isEmpty()) {
+            return behind(
+                    TroubleKind.LATE,
+                    "",
+                    "To measure the consumption rate: argosy group explain " + last(facts.name()),
+                    figures().putNull("taking").put("seconds", 0));
+        }
+        double taking = facts.taking().getAsDouble();
+        long seconds = Math.round(facts.measuredSeconds());
+        ObjectNode figures = figures().put("taking", taking).put("seconds", seconds);
+        if (taking > 0) {
+            return behind(
+                    TroubleKind.STAYS,
+                    "The lag is not shrinking: consumers only match the produce rate of " + pace(taking) + ".",
+                    "Add consumers until the consumer group has caught up.",
+                    figures);
+        }
+        return behind(
+                TroubleKind.LATE,
+                "No message was acknowledged during the " + seconds + " s measurement.",
+                "Each message may take long to process. To measure for longer: argosy group explain --for 1m "
+                        + last(facts.name()),
+                figures);
+    }
+
+    private Trouble leftTopic(String topic, Unread unread) {
+        return trouble(
+                TroubleKind.LEFT_TOPIC,
+                "No consumer subscribes to " + topic + " any longer. The lag on that topic is "
+                        + count(unread.lag(), "message") + ".",
+                "Start a consumer for the topic, or remove the offsets for it: argosy group forget "
+                        + last(facts.name(), topic),
+                figures().put("topic", topic).put("messages", unread.lag()));
+    }
+
+    private Trouble refused(JsonNode filter) {
+        return trouble(
+                TroubleKind.REFUSED_FILTER,
+                "Client " + text(filter, "client") + " receives no messages from " + text(filter, "topic")
+                        + ", because its filter was rejected: " + text(filter, "expression"),
+                text(filter, "reason"),
+                figures()
+                        .put("client", text(filter, "client"))
+                        .put("topic", text(filter, "topic"))
+                        .put("expression", text(filter, "expression")));
+    }
+
+    private Trouble failure(JsonNode counted) {
+        long messages = counted.path("messages").asLong();
+        boolean more = counted.path("more").asBoolean();
+        return trouble(
+                TroubleKind.FAILURE,
+                (more ? number(messages) + " or more messages" : count(messages, "message")) + " of "
+                        + text(counted, "topic") + " failed with " + text(counted, "failure"),
+                "Fix the cause. After its last delivery attempt, a message moves to the dead-letter queue.",
+                figures()
+                        .put("topic", text(counted, "topic"))
+                        .put("failure", text(counted, "failure"))
+                        .put("messages", messages)
+                        .put("more", more));
+    }
+
+    /** What the list of groups tells of them. */
+    private Trouble failing(String topic, long messages) {
+        return trouble(
+                TroubleKind.FAILING,
+                count(messages, "message") + " of " + topic
+                        + (messages == 1 ? " has failed and is" : " have failed and are") + " being retried.",
+                "To see the messages and their errors: argosy group explain " + last(facts.name()),
+                figures().put("topic", topic).put("messages", messages));
+    }
+
+    private Trouble failing(JsonNode message) {
+        String key = message.path("keys").path(0).asText();
+        return trouble(
+                TroubleKind.FAILING,
+                (key.isEmpty() ? "A message" : "Message " + key) + " of " + text(message, "topic") + " failed "
+                        + message.path("attempts").asInt()
+                        + " times: queue " + message.path("queueId").asInt() + ", offset "
+                        + message.path("offset").asLong() + ".",
+                "On a FIFO topic, this message blocks its message group. If other messages succeed and this"
+                        + " one never will, move it to the dead-letter queue: argosy dlq move "
+                        + last(
+                                facts.name(),
+                                text(message, "topic"),
+                                message.path("queueId").asText(),
+                                message.path("offset").asText()),
+                figures()
+                        .put("topic", text(message, "topic"))
+                        .put("queueId", message.path("queueId").asInt())
+                        .put("offset", message.path("offset").asLong())
+                        .put("key", key)
+                        .put("messageId", text(message, "messageId"))
+                        .put("attempts", message.path("attempts").asInt())
+                        .put("until", text(message, "until")));
+    }
+
+    /** What the list of groups tells: which messages a filter wants is known only once they are read. */
+    private Trouble absent(String topic, long messages) {
+        return trouble(
+                TroubleKind.ABSENT_FILTER,
+                "A filter of " + topic + " has no connected consumer, which may be why " + count(messages, "message")
+                        + (messages == 1 ? " is" : " are") + " waiting.",
+                "To count the messages that match the filter: argosy group explain " + last(facts.name()),
+                figures().put("topic", topic).put("messages", messages));
+    }
+
+    private Trouble absent(JsonNode filter) {
+        return trouble(
+                TroubleKind.ABSENT_FILTER,
+                number(filter.path("messages").asLong()) + " messages of " + text(filter, "topic")
+                        + " match a filter that no connected consumer uses: " + text(filter, "expression"),
+                "Start a consumer with this filter, or drop the filter: argosy group drop-filter "
+                        + last(facts.name(), text(filter, "topic"), text(filter, "expression")),
+                figures()
+                        .put("topic", text(filter, "topic"))
+                        .put("expression", text(filter, "expression"))
+                        .put("messages", filter.path("messages").asLong()));
+    }
+
+    private static Trouble letters(LetterSum letters) {
+        long again = letters.failedAgain();
+        String wait = count(letters.known(), "dead-letter message")
+                + (letters.known() == 1 ? " is pending." : " are pending.");
+        String reasons =
+                "Run 'argosy dlq reasons " + last(letters.group()) + "' to see the errors. After you fix the cause:"
+                        + " argosy dlq redrive --only-this-group " + last(letters.group());
+        ObjectNode figures = figures().put("messages", letters.known());
+        if (again == 0) {
+            return new Trouble(TroubleKind.LETTERS, letters.group(), wait, reasons, figures);
+        }
+        return new Trouble(
+                TroubleKind.LETTERS_AGAIN,
+                letters.group(),
+                wait + (letters.moreFailedAgain() ? " At least " : " ") + number(again)
+                        + " failed again after a redrive.",
+                reasons,
+                figures.put("failedAgain", again).put("moreFailedAgain", letters.moreFailedAgain()));
+    }
+
+    private static ObjectNode figures() {
+        return Json.object();
+    }
+
+    private static String time(Left left) {
+        return left.at().truncatedTo(ChronoUnit.SECONDS).toString();
+    }
+
+    private static String text(JsonNode node, String field) {
+        return node.path(field).asText();
+    }
+}

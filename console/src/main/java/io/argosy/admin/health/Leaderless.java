@@ -1,0 +1,90 @@
+package io.argosy.admin.health;
+
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.MemberInfo;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** What a broker group without a leader lacks, in words: judged from what those of its replicas say that answer. */
+public final class Leaderless {
+
+    private Leaderless() {}
+
+    /** Its folder was emptied, or it is new: it takes no part, and registers nowhere. */
+    public static boolean isEmpty(DescribeReplicaResponse seen) {
+        return seen.getRole().equals("STRANGER") || seen.getRole().equals("UNBORN");
+    }
+
+    public static boolean leads(DescribeReplicaResponse seen) {
+        return seen.getRole().equals("LEADER");
+    }
+
+    /**
+     * The answer of the leader, or else of the replica that knows most. The replica that was asked first may be cut off
+     * from the leader, or be empty and know no members.
+     */
+    public static Optional<DescribeReplicaResponse> knowsMost(List<DescribeReplicaResponse> answers) {
+        return answers.stream()
+                .max(Comparator.comparing(Leaderless::leads)
+                        .thenComparingLong(DescribeReplicaResponse::getCommitIndex));
+    }
+
+    /**
+     * How many voters answer, how many it takes, and what to do.
+     *
+     * @param seen the one that knows most
+     */
+    public static String problem(DescribeReplicaResponse seen, List<DescribeReplicaResponse> answers) {
+        if (seen.getMembersCount() == 0) {
+            return "no leader: none of the reachable replicas knows the members of the broker group; start"
+                    + " the other replicas";
+        }
+        Map<Integer, String> roles = answers.stream()
+                .collect(Collectors.toMap(
+                        DescribeReplicaResponse::getReplicaId, DescribeReplicaResponse::getRole, (one, other) -> one));
+        List<String> down = new ArrayList<>();
+        List<String> failed = new ArrayList<>();
+        List<String> emptied = new ArrayList<>();
+        int voters = 0;
+        for (MemberInfo member : seen.getMembersList()) {
+            if (!member.getVoter()) {
+                continue;
+            }
+            voters++;
+            String id = Integer.toString(member.getReplicaId());
+            switch (roles.getOrDefault(member.getReplicaId(), "")) {
+                case "" -> down.add(id);
+                case "FAILED" -> failed.add(id);
+                case "STRANGER", "UNBORN" -> emptied.add(id);
+                default -> {}
+            }
+        }
+        int answering = voters - down.size() - failed.size() - emptied.size();
+        int needed = voters / 2 + 1;
+        String count = "no leader: " + answering + " of " + voters + " voters respond, " + needed + " needed; ";
+        if (answering >= needed) {
+            return count + "an election takes about a second, so try again. If there is still no leader, check the"
+                    + " logs of the replicas";
+        }
+        List<String> steps = new ArrayList<>();
+        if (!down.isEmpty()) {
+            steps.add("start " + String.join(", ", down));
+        }
+        if (!failed.isEmpty()) {
+            steps.add("restart " + String.join(", ", failed) + " (failed, see the log)");
+        }
+        if (!emptied.isEmpty()) {
+            steps.add(String.join(", ", emptied) + " lost all data and can no longer vote");
+        }
+        boolean enoughCanComeBack = answering + down.size() + failed.size() >= needed;
+        return count + String.join("; ", steps)
+                + (enoughCanComeBack
+                        ? ". Only if too many disks are permanently lost"
+                        : ". Because too many disks are lost")
+                + ", use 'argosy raft recover' to continue with the surviving replicas";
+    }
+}

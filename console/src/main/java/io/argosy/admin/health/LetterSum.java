@@ -1,0 +1,43 @@
+package io.argosy.admin.health;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+
+/**
+ * Dead letters of a consumer group in all broker groups together. They outlive their group.
+ *
+ * @param all that are stored, also those that have gone back
+ * @param waiting those that have not gone back; empty if that is not known
+ * @param failedAgain those of the waiting ones whose message had been sent back before
+ * @param moreFailedAgain not all were looked at for that
+ */
+public record LetterSum(
+        String group,
+        List<String> brokerGroups,
+        long all,
+        OptionalLong waiting,
+        long failedAgain,
+        boolean moreFailedAgain) {
+
+    /** @param items of {@code argosy dlq list -o json} */
+    public static List<LetterSum> of(Iterable<? extends JsonNode> items) {
+        List<LetterSum> sums = new ArrayList<>();
+        GroupSum.byName(items)
+                .forEach((group, rows) -> sums.add(new LetterSum(
+                        group,
+                        GroupSum.brokerGroups(rows),
+                        GroupSum.sum(rows, "letters"),
+                        GroupSum.known(rows, "waiting"),
+                        GroupSum.sum(rows, "failedAgain"),
+                        rows.stream()
+                                .anyMatch(row -> row.path("moreFailedAgain").asBoolean()))));
+        return sums;
+    }
+
+    /** Those that are known to wait. */
+    public long known() {
+        return waiting.orElse(0);
+    }
+}

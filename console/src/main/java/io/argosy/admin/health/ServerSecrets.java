@@ -1,0 +1,117 @@
+package io.argosy.admin.health;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v1.NameServerInfo;
+import io.argosy.wire.tls.OtherCertificate;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/** Which cluster secrets the servers take: all of them one, and all of them the same two while it is being changed. */
+public final class ServerSecrets {
+
+    public static final String ANOTHER = "its cluster secret differs from that of the other servers";
+    public static final String CORRECT =
+            ": correct the file named by its 'secretFile' setting. The server reloads the file within" + " seconds";
+
+    /** Names of the secrets of each server that tells them, the newest last. */
+    private final Map<String, List<ByteString>> servers = new TreeMap<>();
+
+    /** Name servers that refuse the secret of a replica. */
+    private final Set<String> refusing = new TreeSet<>();
+
+    ServerSecrets(List<SeenReplica> seen) {
+        for (SeenReplica each : seen) {
+            each.own().ifPresent(own -> {
+                put("replica " + each.name(), own.getEncryption().getClusterSecretsList());
+                own.getNameServersList().forEach(this::put);
+            });
+        }
+        refusing.removeAll(servers.keySet());
+    }
+
+    private void put(NameServerInfo server) {
+        String name = "name server " + server.getAddress();
+        if (server.getState().equals("REGISTERED")) {
+            put(name, server.getEncryption().getClusterSecretsList());
+        } else if (refuses(server)) {
+            refusing.add(name);
+        }
+    }
+
+    private void put(String name, List<ByteString> secrets) {
+        if (!secrets.isEmpty()) {
+            servers.put(name, secrets);
+        }
+    }
+
+    static boolean refuses(NameServerInfo server) {
+        // The detail begins with the gRPC status of the registration that failed.
+        return server.getState().equals("UNREACHABLE")
+                && server.getDetail().startsWith("UNAUTHENTICATED")
+                && OtherCertificate.problem(server.getDetail()).isEmpty();
+    }
+
+    public List<String> problems() {
+        List<String> problems = new ArrayList<>();
+        refusing.forEach(name -> problems.add(name + ": " + ANOTHER + CORRECT));
+        if (new HashSet<>(servers.values()).size() < 2) {
+            return problems;
+        }
+        Optional<List<ByteString>> change =
+                servers.values().stream().filter(secrets -> secrets.size() > 1).findFirst();
+        ByteString newest =
+                change.map(secrets -> secrets.get(secrets.size() - 1)).orElseGet(this::mostCommon);
+        String without = those(secrets -> !secrets.contains(newest));
+        if (change.isEmpty()) {
+            problems.add(without + ": " + ANOTHER + CORRECT);
+        } else if (!without.isEmpty()) {
+            problems.add("the new cluster secret is missing on " + without
+                    + ": copy the secret file from the other servers. Servers reload the file within seconds");
+        }
+        if (servers.values().stream().anyMatch(List.of(newest)::equals)) {
+            String both = those(secrets -> secrets.size() > 1);
+            if (!both.isEmpty()) {
+                problems.add("the old cluster secret is still accepted by " + both
+                        + ": install a secret file that contains only the new secret. Servers reload the file within"
+                        + " seconds");
+            }
+        }
+        return problems;
+    }
+
+    public List<String> notes() {
+        return !servers.isEmpty()
+                        && new HashSet<>(servers.values()).size() == 1
+                        && servers.values().iterator().next().size() > 1
+                ? List.of(
+                        "all servers accept two cluster secrets, so the old secret is still valid. To finish the rotation,"
+                                + " run 'argosy cluster rekey --end', then install a secret file that contains only the new secret on"
+                                + " each server")
+                : List.of();
+    }
+
+    private ByteString mostCommon() {
+        Map<ByteString, Integer> counts = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
+        servers.values().forEach(secrets -> secrets.forEach(secret -> counts.merge(secret, 1, Integer::sum)));
+        return counts.entrySet().stream()
+                .max(Map.Entry.comparingByValue())
+                .orElseThrow()
+                .getKey();
+    }
+
+    private String those(Predicate<List<ByteString>> which) {
+        return String.join(
+                ", ",
+                servers.entrySet().stream()
+                        .filter(server -> which.test(server.getValue()))
+                        .map(Map.Entry::getKey)
+                        .toList());
+    }
+}

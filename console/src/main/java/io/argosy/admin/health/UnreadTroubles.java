@@ -1,0 +1,65 @@
+package io.argosy.admin.health;
+
+import io.argosy.admin.format.Json;
+import io.argosy.proto.v1.DeletedUnread;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.FullTopic;
+import io.argosy.wire.name.ShownName;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * What replicas tell of messages that consumer groups have not read: they were deleted, or are in the way of new ones.
+ */
+public final class UnreadTroubles {
+
+    private UnreadTroubles() {}
+
+    /** @param answers of the replicas of one broker group */
+    public static List<Trouble> of(List<DescribeReplicaResponse> answers) {
+        List<Trouble> troubles = new ArrayList<>();
+        Map<String, DeletedUnread> most = new TreeMap<>();
+        for (DescribeReplicaResponse own : answers) {
+            own.getFullTopicsList()
+                    .forEach(full -> troubles.add(full(full, own.getDiskState().equals("FULL"))));
+            // Each replica counts since it started: the largest number is the best one.
+            own.getDeletedUnreadList()
+                    .forEach(each -> most.merge(
+                            each.getGroup() + "/" + each.getTopic(),
+                            each,
+                            (one, other) -> one.getMessages() >= other.getMessages() ? one : other));
+        }
+        most.values().forEach(each -> troubles.add(lost(each)));
+        return troubles;
+    }
+
+    private static Trouble full(FullTopic full, boolean stopsAll) {
+        return new Trouble(
+                TroubleKind.TOPIC_FULL,
+                full.getTopic(),
+                "topic " + full.getTopic()
+                        + " rejects new messages, because it must keep the messages that consumer group "
+                        + full.getGroup() + " has not read"
+                        + (stopsAll
+                                ? ". Later messages in the log cannot be deleted either, which blocks all topics"
+                                : "")
+                        + "; start more consumers of " + full.getGroup(),
+                "",
+                Json.object().put("group", full.getGroup()).put("topic", full.getTopic()));
+    }
+
+    private static Trouble lost(DeletedUnread lost) {
+        return new Trouble(
+                TroubleKind.LOST_UNREAD,
+                lost.getGroup(),
+                lost.getMessages() + " messages of topic " + lost.getTopic()
+                        + " were deleted before the consumer group read them.",
+                "argosy group describe " + ShownName.last(lost.getGroup()) + " shows its offsets.",
+                Json.object()
+                        .put("group", lost.getGroup())
+                        .put("topic", lost.getTopic())
+                        .put("messages", lost.getMessages()));
+    }
+}

@@ -1,0 +1,134 @@
+package io.argosy.admin.query;
+
+import static io.argosy.wire.name.ResourceNames.DEAD_LETTER_PREFIX;
+import static io.argosy.wire.name.ResourceNames.REDRIVE_PREFIX;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Look;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.BrokerGroupAdmin;
+import io.argosy.client.internal.BrokerGroupAdmin.ListedGroup;
+import io.argosy.client.internal.BrokerGroupAdmin.ListedTopic;
+import io.argosy.proto.v1.ListDeadLettersRequest;
+import io.argosy.proto.v1.ListDeadLettersResponse;
+import io.argosy.proto.v1.TopicFigures;
+import io.argosy.wire.name.LetterProperties;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Counts the dead-letter messages of each consumer group: stored, not yet redriven, and failed again after a redrive.
+ *
+ * @param group a consumer group, or empty for all
+ */
+public record CountDeadLetters(String group) implements Query.Admin<Listing<CountDeadLetters.Letters>> {
+
+    /** For those that failed again, of each consumer group. A page has up to 1,000 letters or 4 MiB. */
+    private static final int PAGES_MAX = 10;
+
+    /**
+     * Of one consumer group.
+     *
+     * @param waiting empty while no leader tells which have gone back
+     * @param again empty then as well, and for a user that may not read the letters
+     */
+    public record Letters(String group, String brokerGroup, long all, Optional<Long> waiting, Optional<Again> again) {}
+
+    /** @param more not all were looked at */
+    public record Again(long letters, boolean more) {
+        static final Again NONE = new Again(0, false);
+
+        String cell() {
+            return letters + (more ? "+" : "");
+        }
+    }
+
+    public static final Fields<Letters> FIELDS = new Fields<Letters>()
+            .both("GROUP", "name", Letters::group)
+            .json("topic", row -> DEAD_LETTER_PREFIX + row.group)
+            .both("LETTERS", "letters", Letters::all)
+            .both("BROKER GROUP", "brokerGroup", Letters::brokerGroup, Look.PLAIN.leftOut(1))
+            .both("WAITING", "waiting", Letters::waiting, Look.PLAIN.orElse("?"))
+            .json("failedAgain", row -> row.again.map(Again::letters))
+            .json("moreFailedAgain", row -> row.again.map(Again::more))
+            .column("FAILED AGAIN", row -> row.again.map(Again::cell), Look.PLAIN.orElse("?"));
+
+    @Override
+    public Listing<Letters> run(AdminClient admin, EachBrokerGroup each) {
+        return new Listing<>(
+                "DeadLetters", each.list(admin, where -> in(admin, where), (letters, where) -> letters), FIELDS);
+    }
+
+    static List<ObjectNode> rows(AdminClient admin, Group where) {
+        return new CountDeadLetters("")
+                .in(admin, where).stream().map(FIELDS::json).toList();
+    }
+
+    /** By the name of the consumer group. */
+    List<Letters> in(AdminClient admin, Group where) {
+        List<ListedTopic> topics = admin.at(where).topics(DEAD_LETTER_PREFIX, true).stream()
+                .filter(topic -> group.isEmpty() || group.equals(group(topic)))
+                .toList();
+        Map<String, ListedGroup> redriven = new HashMap<>();
+        if (!topics.isEmpty()) {
+            admin.at(where).groups(REDRIVE_PREFIX, true).forEach(each -> redriven.put(each.name(), each));
+        }
+        return topics.stream()
+                .map(topic ->
+                        count(admin, where, topic, Optional.ofNullable(redriven.get(REDRIVE_PREFIX + group(topic)))))
+                .toList();
+    }
+
+    private static String group(ListedTopic topic) {
+        return topic.name().substring(DEAD_LETTER_PREFIX.length());
+    }
+
+    private static Letters count(AdminClient admin, Group where, ListedTopic topic, Optional<ListedGroup> redriven) {
+        long all = topic.figures()
+                .map(TopicFigures::getMessages)
+                .orElseGet(() -> BrokerGroupAdmin.messages(admin.at(where).describeTopic(topic.name(), false)));
+        if (redriven.isEmpty()) {
+            return new Letters(group(topic), where.name(), all, Optional.of(all), Optional.of(Again.NONE));
+        }
+        // The topic may have been deleted, and made again by the next letter. Letters may have come since it was asked.
+        Optional<Long> waiting = redriven.get()
+                .figures()
+                .map(back -> back.getTopicsList().contains(topic.name()) ? Math.min(all, back.getLag()) : all);
+        Optional<Again> again = waiting.flatMap(
+                letters -> letters == 0 ? Optional.of(Again.NONE) : again(admin, where, group(topic), letters));
+        return new Letters(group(topic), where.name(), all, waiting, again);
+    }
+
+    private static Optional<Again> again(AdminClient admin, Group where, String group, long waiting) {
+        ListDeadLettersRequest.Builder request =
+                ListDeadLettersRequest.newBuilder().setGroup(group).setSql(LetterProperties.RETURNS + " IS NOT NULL");
+        long letters = 0;
+        for (int pages = 0; pages < PAGES_MAX; pages++) {
+            ListDeadLettersResponse page;
+            try {
+                page = admin.ask(where, stub -> stub.listDeadLetters(request.build()));
+            } catch (CommandFailure e) {
+                if (!e.isRefused()) {
+                    throw e;
+                }
+                return Optional.empty();
+            }
+            letters = Math.min(waiting, letters + page.getLettersCount());
+            int queueId = request.getQueueId();
+            if (queueId < page.getEndOffsetsCount() && page.getNextOffset() < page.getEndOffsets(queueId)) {
+                request.setFromOffset(page.getNextOffset());
+            } else if (queueId + 1 < page.getEndOffsetsCount()) {
+                request.setQueueId(queueId + 1).setFromOffset(0);
+            } else {
+                return Optional.of(new Again(letters, false));
+            }
+        }
+        return Optional.of(new Again(letters, letters < waiting));
+    }
+}

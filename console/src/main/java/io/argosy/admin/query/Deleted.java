@@ -1,0 +1,106 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.DeletedInfo;
+import io.argosy.wire.name.ShownName;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** A deleted topic or consumer group that can come back, in one broker group. */
+public record Deleted(DeletedInfo info, Group where) {
+
+    /** One command reaches all broker groups within that time. */
+    private static final long ONE_DELETION_MILLIS = Duration.ofMinutes(1).toMillis();
+
+    private static final long RESTORABLE_MILLIS = Duration.ofDays(1).toMillis();
+
+    private static final Comparator<Deleted> NEWEST_FIRST = Comparator.comparingLong(Deleted::untilMillis)
+            .thenComparingInt(deleted -> deleted.info.getId())
+            .reversed();
+
+    /** What was deleted. */
+    public enum Kind {
+        TOPIC("topic", "topic", "Topic"),
+        GROUP("group", "consumer group", "ConsumerGroup");
+
+        public final String command;
+        public final String words;
+        public final String json;
+
+        Kind(String command, String words, String json) {
+            this.command = command;
+            this.words = words;
+            this.json = json;
+        }
+
+        /** The command that brings it back. */
+        public String undelete(String options, String name) {
+            return "argosy " + command + " undelete " + (options.isEmpty() ? "" : options + " ") + ShownName.last(name);
+        }
+
+        /** How the answer to a deletion ends; untilMillis is 0 for one that is for good. */
+        public String wayBack(String name, long untilMillis) {
+            return untilMillis == 0
+                    ? ", permanently"
+                    : "; '" + undelete("", name) + "' restores it until " + time(untilMillis);
+        }
+
+        /** @param name empty for all; the newest deletion comes first */
+        public List<Deleted> find(AdminClient admin, EachBrokerGroup each, String name) {
+
+            return each.look(admin, each.groups(admin), where -> admin.at(where).deleted(this == GROUP, name)).stream()
+                    .flatMap(part -> part.answer().stream().map(info -> new Deleted(info, part.group())))
+                    .sorted(NEWEST_FIRST)
+                    .toList();
+        }
+    }
+
+    /** As commands show the end of a time in which something can be taken back. */
+    public static Instant time(long millis) {
+        return Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS);
+    }
+
+    public long deletedMillis() {
+        return untilMillis() - RESTORABLE_MILLIS;
+    }
+
+    long untilMillis() {
+        return info.getUntilMillis();
+    }
+
+    /**
+     * This one, and what the same command deleted in other broker groups. Each of those has ids of its own, so only the
+     * time tells: two belong together if each is the nearest of its broker group to the other.
+     *
+     * @param all of its name
+     */
+    public List<Deleted> withItsOtherParts(List<Deleted> all) {
+        List<Deleted> parts = new ArrayList<>(List.of(this));
+        all.stream()
+                .map(Deleted::where)
+                .distinct()
+                .filter(other -> !other.equals(where))
+                .flatMap(other -> nearestIn(other, all).stream())
+                .filter(other -> other.nearestIn(where, all).equals(Optional.of(this)))
+                .forEach(parts::add);
+        parts.sort(Comparator.comparing(part -> part.where.name()));
+        return parts;
+    }
+
+    private Optional<Deleted> nearestIn(Group group, List<Deleted> all) {
+        return all.stream()
+                .filter(other -> other.where.equals(group) && apartFrom(other) <= ONE_DELETION_MILLIS)
+                .min(Comparator.comparingLong(this::apartFrom));
+    }
+
+    private long apartFrom(Deleted other) {
+        return Math.abs(untilMillis() - other.untilMillis());
+    }
+}

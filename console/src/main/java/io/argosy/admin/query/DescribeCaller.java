@@ -1,0 +1,64 @@
+package io.argosy.admin.query;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.format.Json;
+import io.argosy.proto.v1.DescribeCallerRequest;
+import io.argosy.proto.v1.DescribeCallerResponse;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Returns the user that requests authenticate as. The broker group with the strictest access mode decides, because a
+ * new or recovering broker group may not have the users yet.
+ */
+public record DescribeCaller() implements Query.Admin<DescribeCaller.Result> {
+
+    /** Of brokers that are older than access control, which take the cluster secret alone. */
+    private static final DescribeCallerResponse UNGUARDED =
+            DescribeCallerResponse.newBuilder().setSuperuser(true).build();
+
+    public record Result(DescribeCallerResponse caller) implements Report {
+        @Override
+        public String kind() {
+            return "Caller";
+        }
+
+        @Override
+        public ObjectNode json() {
+            return Json.object()
+                    .put("user", caller.getUser())
+                    .put("superuser", caller.getSuperuser())
+                    .put("access", Enforcement.of(caller.getAccess()).word());
+        }
+    }
+
+    @Override
+    public Result run(AdminClient admin, EachBrokerGroup each) {
+        List<DescribeCallerResponse> answers = new ArrayList<>();
+        CommandFailure failure = CommandFailure.unreachable(
+                "there is no broker group to query; start the brokers, then check 'argosy cluster status'");
+
+        DescribeCallerRequest request = DescribeCallerRequest.getDefaultInstance();
+        for (Supplier<DescribeCallerResponse> answer :
+                admin.atOnce(admin.groups(), group -> admin.ask(group, stub -> stub.describeCaller(request)))) {
+            try {
+                answers.add(answer.get());
+            } catch (CommandFailure e) {
+                if (e.isOfOlderBroker()) {
+                    answers.add(UNGUARDED);
+                }
+                failure = e; // Told if no other group answers.
+            }
+        }
+        CommandFailure last = failure;
+        return answers.stream()
+                .max(Comparator.comparing(answer -> Enforcement.of(answer.getAccess())))
+                .map(Result::new)
+                .orElseThrow(() -> last);
+    }
+}

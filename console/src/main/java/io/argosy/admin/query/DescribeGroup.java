@@ -1,0 +1,203 @@
+package io.argosy.admin.query;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.format.Look;
+import io.argosy.admin.health.GroupSum;
+import io.argosy.proto.v1.AbsentFilter;
+import io.argosy.proto.v1.DescribeGroupResponse;
+import io.argosy.proto.v1.FailingMessage;
+import io.argosy.proto.v1.GroupFailure;
+import io.argosy.proto.v1.GroupFilter;
+import io.argosy.proto.v1.GroupQueueInfo;
+import io.argosy.proto.v1.MemberConflict;
+import io.argosy.proto.v1.RefusedFilter;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+
+/** Describes the offsets, failures, filters and settings of a consumer group in all broker groups. */
+public record DescribeGroup(String name) implements Query.Admin<DescribeGroup.Result> {
+
+    /** @param oneOfMany whether several broker groups have the consumer group */
+    public record Progress(GroupQueueInfo queue, String brokerGroup, boolean oneOfMany) {}
+
+    public static final Fields<Progress> PROGRESS = new Fields<Progress>()
+            .both("TOPIC", "topic", row -> row.queue.getTopic())
+            .both("QUEUE", "queueId", row -> row.queue.getQueueId())
+            .json("minOffset", row -> row.queue.getMinOffset())
+            .both(
+                    "MAX OFFSET",
+                    "maxOffset",
+                    row -> row.queue.getMaxOffset(),
+                    Look.PLAIN.at(5).leftOut(3))
+            .both("DONE BELOW", "baseOffset", row -> row.queue.getBaseOffset())
+            .both(
+                    "DONE ABOVE",
+                    "acknowledgedAboveBase",
+                    row -> row.queue.getAcknowledgedAboveBase(),
+                    Look.PLAIN.leftOut(2))
+            .both("IN FLIGHT", "inFlight", row -> row.queue.getInFlight(), Look.PLAIN.leftOut(5))
+            .both("LAG", "lag", row -> row.queue.getLag())
+            .both("DELETED UNREAD", "deletedUnread", row -> row.queue.getDeletedUnread(), Look.PLAIN.leftOut(1))
+            .json("brokerGroup", Progress::brokerGroup)
+            .column("BROKER GROUP", row -> row.oneOfMany ? row.brokerGroup : "", Look.SPARSE.leftOut(4));
+
+    public record Failing(FailingMessage message, String brokerGroup) {
+        String until() {
+            return message.getUntilMillis() == 0
+                    ? "now"
+                    : Instant.ofEpochMilli(message.getUntilMillis()).toString();
+        }
+    }
+
+    public static final Fields<Failing> FAILING = new Fields<Failing>()
+            .both("TOPIC", "topic", row -> row.message.getTopic())
+            .both("QUEUE", "queueId", row -> row.message.getQueueId())
+            .both("OFFSET", "offset", row -> row.message.getOffset())
+            .both("ATTEMPT", "attempts", row -> row.message.getAttempts(), Look.PLAIN.leftOut(2))
+            .both("NEXT ATTEMPT FROM", "until", Failing::until, Look.PLAIN.leftOut(1))
+            .said("messageId", row -> row.message.getMessageId())
+            .json("keys", row -> row.message.getKeysList())
+            .column("KEYS", row -> String.join(" ", row.message.getKeysList()), Look.SPARSE)
+            .json("brokerGroup", Failing::brokerGroup);
+
+    public record Failure(GroupFailure counted, String brokerGroup) {}
+
+    private static final Fields<Failure> FAILURES = new Fields<Failure>()
+            .json("topic", row -> row.counted.getTopic())
+            .json("failure", row -> row.counted.getFailure())
+            .json("messages", row -> row.counted.getMessages())
+            .json("more", row -> row.counted.getMore())
+            .json("brokerGroup", Failure::brokerGroup);
+
+    private static final Fields<GroupFilter> FILTERS = new Fields<GroupFilter>()
+            .json("topic", GroupFilter::getTopic)
+            .json("expression", GroupFilter::getExpression)
+            .json("sql", GroupFilter::getSql);
+
+    static final Fields<RefusedFilter> REFUSED = new Fields<RefusedFilter>()
+            .json("client", RefusedFilter::getClientId)
+            .json("topic", RefusedFilter::getTopic)
+            .json("expression", RefusedFilter::getExpression)
+            .json("sql", RefusedFilter::getSql)
+            .json("reason", RefusedFilter::getReason);
+
+    static final Fields<MemberConflict> CONFLICTS = new Fields<MemberConflict>()
+            .json("kind", conflict -> conflict.getKind().name())
+            .json("topic", MemberConflict::getTopic)
+            .json("client", MemberConflict::getClientId)
+            .json("detail", MemberConflict::getDetail)
+            .json("otherClient", MemberConflict::getOtherClientId)
+            .json("otherDetail", MemberConflict::getOtherDetail);
+
+    public record Absent(AbsentFilter filter, String brokerGroup) {
+        public Instant since() {
+            return Instant.ofEpochMilli(filter.getSinceMillis());
+        }
+    }
+
+    private static final Fields<Absent> ABSENT = new Fields<Absent>()
+            .json("topic", row -> row.filter.getTopic())
+            .json("expression", row -> row.filter.getExpression())
+            .json("sql", row -> row.filter.getSql())
+            .json("since", Absent::since)
+            .json("messages", row -> row.filter.getMessages())
+            .json("more", row -> row.filter.getMore())
+            .json("brokerGroup", Absent::brokerGroup);
+
+    @Override
+    public Result run(AdminClient admin, EachBrokerGroup each) {
+        return new Result(
+                name,
+                each.ask(admin, each.groups(admin), where -> admin.at(where).describeGroup(name)));
+    }
+
+    /** @param parts the response of each broker group that has the consumer group */
+    public record Result(String name, List<Part<DescribeGroupResponse>> parts) implements Report {
+
+        public List<Progress> queues() {
+            return EachBrokerGroup.rows(
+                    parts,
+                    DescribeGroupResponse::getQueuesList,
+                    (queue, where) -> new Progress(queue, where, parts.size() > 1));
+        }
+
+        public long lag() {
+            return queues().stream().mapToLong(row -> row.queue.getLag()).sum();
+        }
+
+        public List<Failing> failing() {
+            return EachBrokerGroup.rows(parts, DescribeGroupResponse::getFailingList, Failing::new);
+        }
+
+        /** The most frequent failure comes first. */
+        public List<Failure> failures() {
+            List<Failure> failures = EachBrokerGroup.rows(parts, DescribeGroupResponse::getFailuresList, Failure::new);
+            failures.sort(Comparator.comparingLong(row -> -row.counted.getMessages()));
+            return failures;
+        }
+
+        public List<JsonNode> conflicts() {
+            return GroupSum.oncePerMistake(all(DescribeGroupResponse::getConflictsList).stream()
+                    .map(CONFLICTS::json)
+                    .toList());
+        }
+
+        public boolean broadcasting() {
+            return parts.stream()
+                    .anyMatch(part -> part.answer().getRemotingMode().getBroadcasting());
+        }
+
+        public Set<String> clientIds() {
+            return new TreeSet<>(all(DescribeGroupResponse::getClientIdsList));
+        }
+
+        private Map<String, Long> inFlightByClient() {
+            Map<String, Long> sums = new TreeMap<>();
+            parts.forEach(part ->
+                    part.answer().getInFlightByClientMap().forEach((id, count) -> sums.merge(id, count, Long::sum)));
+            return sums;
+        }
+
+        private <T> List<T> all(Function<DescribeGroupResponse, List<T>> items) {
+            return EachBrokerGroup.rows(parts, items, (item, where) -> item);
+        }
+
+        @Override
+        public String kind() {
+            return "ConsumerGroupDescription";
+        }
+
+        @Override
+        public ObjectNode json() {
+            ObjectNode body = Json.object().put("name", name).put("brokerGroup", EachBrokerGroup.names(parts));
+            body.set("queues", PROGRESS.array(queues()));
+            body.put("lag", lag());
+            body.set("failing", FAILING.array(failing()));
+            body.set("failures", FAILURES.array(failures()));
+            body.set("filters", FILTERS.array(all(DescribeGroupResponse::getFiltersList)));
+            body.set("refusedFilters", REFUSED.array(all(DescribeGroupResponse::getRefusedFiltersList)));
+            body.set(
+                    "absentFilters",
+                    ABSENT.array(
+                            EachBrokerGroup.rows(parts, DescribeGroupResponse::getAbsentFiltersList, Absent::new)));
+            body.putArray("conflicts").addAll(conflicts());
+            body.put("broadcasting", broadcasting());
+            parts.forEach(part -> GroupSettings.FIELDS.into(body, part.answer().getSettings()));
+            clientIds().forEach(body.putArray("clients")::add);
+            inFlightByClient().forEach(body.putObject("inFlightByClient")::put);
+            return body;
+        }
+    }
+}

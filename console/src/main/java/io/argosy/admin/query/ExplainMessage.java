@@ -1,0 +1,102 @@
+package io.argosy.admin.query;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.query.ShownMessage.Content;
+import io.argosy.proto.v1.DescribeGroupRequest;
+import io.argosy.proto.v1.ExplainMessageRequest;
+import io.argosy.proto.v1.ExplainMessageResponse;
+import io.argosy.proto.v2.Message;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Traces a message from its send to each delivery, failure and acknowledgement.
+ *
+ * @param group a consumer group, or empty for all
+ */
+public record ExplainMessage(String id, String group) implements Query.Admin<ExplainMessage.Result> {
+
+    /** The history of the message, from the broker group that stores it. */
+    public record Result(String brokerGroup, ExplainMessageResponse life) implements Report {
+        /** Where steps may be missing, the end of the transaction may be among them. */
+        public boolean isParked() {
+            return !life.getPartial()
+                    && life.getEventsList().stream()
+                            .filter(event -> !event.getWhat().equals("SENT_AGAIN"))
+                            .reduce((older, newer) -> newer)
+                            .filter(last -> last.getWhat().equals("WAITS_FOR_COMMIT")
+                                    && LifeWords.isParked(Instant.ofEpochMilli(last.getMillis())))
+                            .isPresent();
+        }
+
+        @Override
+        public String kind() {
+            return "MessageLife";
+        }
+
+        @Override
+        public ObjectNode json() {
+            Message message = ShownMessage.parse(life.getMessage());
+            ObjectNode body = Json.object()
+                    .put("messageId", message.getSystemProperties().getMessageId())
+                    .put("brokerGroup", brokerGroup)
+                    .put("whole", !life.getPartial());
+            if (isParked()) {
+                body.put("parked", true);
+            }
+            Content.FIELDS.into(body, Content.of(message, life.getLacks()));
+            body.set("events", LifeWords.EVENTS.array(life.getEventsList()));
+            body.set("groups", LifeWords.FATES.array(life.getFatesList()));
+            return body.set("outcomes", Outcome.FIELDS.array(Outcome.of(life)));
+        }
+    }
+
+    @Override
+    public Result run(AdminClient admin, EachBrokerGroup each) {
+        List<Part<ExplainMessageResponse>> parts = new ArrayList<>();
+        for (String wanted : MessageFinder.ids(id)) {
+            if (parts.stream().allMatch(part -> part.answer().getMessage().isEmpty())) {
+                parts.addAll(explain(admin, each, wanted));
+            }
+        }
+        if (!group.isEmpty() && parts.stream().allMatch(part -> isSilent(part.answer()))) {
+            requireGroup(admin);
+        }
+        boolean partial = parts.stream().anyMatch(part -> part.answer().getPartial());
+        return parts.stream()
+                .filter(part -> !part.answer().getMessage().isEmpty())
+                .map(part -> new Result(part.group().name(), part.answer()))
+                .findFirst()
+                .orElseThrow(() -> MessageFinder.missing(id.strip(), !partial));
+    }
+
+    private List<Part<ExplainMessageResponse>> explain(AdminClient admin, EachBrokerGroup each, String wanted) {
+        ExplainMessageRequest request = ExplainMessageRequest.newBuilder()
+                .setMessageId(wanted)
+                .setGroup(group)
+                .build();
+        return each.ask(admin, stub -> stub.explainMessage(request));
+    }
+
+    /** The group may be deleted, and still be in the log. */
+    private boolean isSilent(ExplainMessageResponse answer) {
+        return answer.getFatesCount() == 0
+                && answer.getEventsList().stream()
+                        .noneMatch(event -> event.getGroup().equals(group));
+    }
+
+    /** A group that has nothing to do with the message may be mistyped. */
+    private void requireGroup(AdminClient admin) {
+        DescribeGroupRequest request =
+                DescribeGroupRequest.newBuilder().setName(group).build();
+        CommandFailure.unless(
+                CommandFailure::isUnreachable,
+                () -> new EachBrokerGroup(said -> {}).ask(admin, stub -> stub.describeGroup(request)));
+    }
+}

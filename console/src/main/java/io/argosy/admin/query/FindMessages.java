@@ -1,0 +1,92 @@
+package io.argosy.admin.query;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.format.PastTime;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.FindMessagesRequest;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Searches the messages of one topic, or all topics for a key.
+ *
+ * @param filter the request without its time range
+ * @param from a time as {@link PastTime} parses it, or empty
+ * @param to the exclusive end of the time range, or empty
+ */
+public record FindMessages(FindMessagesRequest filter, String from, String to, int limit)
+        implements Query.Admin<FindMessages.Result> {
+
+    /** @param states the state of each message in its consumer groups; present only for a search of all topics */
+    public record Result(MessageFinder.Result found, Optional<List<Whereabouts>> states) implements Report {
+        public Listing<?> listing() {
+            return states.isPresent()
+                    ? new Listing<>("Message", states.get(), Whereabouts.FIELDS)
+                    : new Listing<>("Message", found.messages(), ShownMessage.FIELDS);
+        }
+
+        /** The number of messages whose state could not be determined in time. */
+        public long unknown() {
+            return states.orElse(List.of()).stream()
+                    .filter(one -> one.outcomes().isEmpty())
+                    .count();
+        }
+
+        @Override
+        public String kind() {
+            return "MessageList";
+        }
+
+        @Override
+        public ObjectNode json() {
+            return listing().json();
+        }
+    }
+
+    /**
+     * Returns the request with its time range.
+     *
+     * @throws CommandFailure if the time range is invalid
+     */
+    public FindMessagesRequest request() {
+        long fromMillis = millis("--from", from);
+        long toMillis = millis("--to", to);
+        CommandFailure.usageIf(
+                !to.isEmpty() && fromMillis >= toMillis, "--from " + from + " must be earlier than --to " + to);
+        return filter.toBuilder()
+                .setFromMillis(fromMillis)
+                .setToMillis(toMillis)
+                .build();
+    }
+
+    @Override
+    public Result run(AdminClient admin, EachBrokerGroup each) {
+        FindMessagesRequest request = request();
+        List<Group> groups = admin.groups();
+        MessageFinder.Result found = new MessageFinder(admin, each).find(groups, request, limit);
+        Result result = new Result(
+                found,
+                filter.getTopic().isEmpty()
+                        ? Optional.of(Whereabouts.of(found.messages(), admin, groups, admin.timeout()))
+                        : Optional.empty());
+        if (!found.whole() || result.unknown() > 0) {
+            each.endPartial();
+        }
+        return result;
+    }
+
+    /** Since 1970; 0 if nothing is given. */
+    private static long millis(String option, String text) {
+        if (text.isEmpty()) {
+            return 0;
+        }
+        return PastTime.of(text)
+                .map(Instant::toEpochMilli)
+                .orElseThrow(() ->
+                        CommandFailure.usage(option + " '" + text + "' is not a valid time; use " + PastTime.EXAMPLES));
+    }
+}

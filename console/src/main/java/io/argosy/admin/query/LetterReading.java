@@ -1,0 +1,48 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.ClusterAccess;
+import io.argosy.admin.ClusterClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.MissingTopic;
+import io.argosy.admin.QueueReading;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.wire.name.ResourceNames;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/** Reads the dead letters that a consumer group has now. */
+public final class LetterReading {
+
+    private LetterReading() {}
+
+    /** @param wantsMore gets a letter, and says whether to go on */
+    public static void read(
+            ClusterAccess access, String group, QueueReading.Start start, Predicate<ReceivedMessage> wantsMore) {
+        try (ClusterClient client = access.client();
+                QueueReading reading =
+                        new QueueReading(client, ResourceNames.DEAD_LETTER_PREFIX + group, Set.of(), start, null)) {
+            long heardNanos = System.nanoTime();
+            while (!reading.isFinished()) {
+                Optional<List<ReceivedMessage>> next = reading.next(Duration.ofMillis(500), true);
+                if (next.filter(letters -> !letters.isEmpty()).isPresent()) {
+                    heardNanos = System.nanoTime();
+                } else if (System.nanoTime() - heardNanos > access.timeout().toNanos()) {
+                    throw CommandFailure.unreachable(
+                            "the dead-letter queue cannot be read now: run 'argosy cluster status' to find the cause");
+                }
+                if (!next.orElse(List.of()).stream().allMatch(wantsMore)) {
+                    return;
+                }
+            }
+        } catch (ArgosyException.Refused e) {
+            if (e.code() != MissingTopic.TOPIC_NOT_FOUND) {
+                throw e;
+            }
+            MissingTopic.requireGroups(access);
+        }
+    }
+}

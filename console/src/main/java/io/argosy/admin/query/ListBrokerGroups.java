@@ -1,0 +1,51 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.format.Fields;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.ClusterDescription.Replica;
+import java.util.List;
+import java.util.Optional;
+
+/** Lists the broker groups, and the data that remains in each broker group that is being drained. */
+public record ListBrokerGroups() implements Query.Admin<Listing<ListBrokerGroups.Row>> {
+
+    /** @param left empty if it stays, or cannot be asked */
+    public record Row(Group group, Optional<WhatIsLeft> left) {}
+
+    private static final Fields<Row> FIELDS = new Fields<Row>()
+            .both("BROKER GROUP", "name", row -> row.group.name())
+            .both("STAGE", "stage", row -> row.group.leaving() ? "leaving" : "serving")
+            .both("REPLICAS", "replicas", row -> row.group.replicas().size())
+            .both(
+                    "CONNECTED",
+                    "connected",
+                    row -> row.group.replicas().stream()
+                            .filter(Replica::connected)
+                            .count())
+            .json("left", row -> row.left.map(left -> left.fields().array(left.items())))
+            .json("passedProducers", row -> row.left.map(left -> left.passed().size()));
+
+    private static Optional<WhatIsLeft> left(Group group, List<Group> all, AdminClient admin, EachBrokerGroup each) {
+        try {
+            WhatIsLeft left = WhatIsLeft.in(group, all, admin);
+            left.warning().ifPresent(each::say);
+            return Optional.of(left);
+        } catch (CommandFailure e) {
+            each.say("warning: cannot determine what is left in " + group.name() + ": " + e.getMessage());
+            each.endPartial();
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public Listing<Row> run(AdminClient admin, EachBrokerGroup each) {
+        List<Group> all = admin.groups();
+        List<Row> rows = all.stream()
+                .map(group -> new Row(group, group.leaving() ? left(group, all, admin, each) : Optional.empty()))
+                .toList();
+        return new Listing<>("BrokerGroupList", rows, FIELDS);
+    }
+}

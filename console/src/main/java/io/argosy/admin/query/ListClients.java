@@ -1,0 +1,138 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Look;
+import io.argosy.proto.v1.ClientEnd;
+import io.argosy.proto.v1.ClientInfo;
+import io.argosy.proto.v2.ClientType;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * Lists connected and recently disconnected clients, with one row for each broker group that a client uses.
+ *
+ * @param group a consumer group, or empty for all clients
+ */
+public record ListClients(String group) implements Query.Admin<Listing<ListClients.Row>> {
+
+    /** @param now when the cluster told of it */
+    public record Row(ClientInfo client, String brokerGroup, Instant now) {
+        boolean isHere() {
+            return client.getEnd() == ClientEnd.CLIENT_END_NONE;
+        }
+
+        public Instant time(long millisAgo) {
+            return now.minusMillis(millisAgo).truncatedTo(ChronoUnit.SECONDS);
+        }
+
+        /** Only of one that left. */
+        public <V> Optional<V> left(Function<ClientInfo, V> value) {
+            return isHere() ? Optional.empty() : Optional.of(value.apply(client));
+        }
+
+        boolean saidGoodbye() {
+            return client.getEnd() == ClientEnd.CLIENT_END_GOODBYE;
+        }
+
+        Optional<Double> takenPerSecond() {
+            return client.hasTakenPerSecond()
+                    ? Optional.of(Math.round(10 * client.getTakenPerSecond()) / 10.0)
+                    : Optional.empty();
+        }
+    }
+
+    private static final Fields<Row> FIELDS = new Fields<Row>()
+            .both("CLIENT", "name", row -> row.client.getClientId())
+            .json("brokerGroup", Row::brokerGroup)
+            .json("type", row -> type(row.client))
+            .said("group", row -> row.client.getGroup())
+            .said("user", row -> row.client.getUser())
+            .said("namespace", row -> row.client.getNamespace())
+            .json("topics", row -> row.client.getTopicsList())
+            .json("moreTopics", row -> row.client.getMoreTopics())
+            .column("DOES", row -> does(row.client), Look.PLAIN.broken())
+            .json("language", row -> language(row.client))
+            .json("clientVersion", row -> row.client.getVersion())
+            .json("address", row -> row.client.getAddress())
+            .json("replica", row -> row.client.getReplicaId())
+            .json("lastHeard", row -> row.time(row.client.getSilentMillis()))
+            .json("connected", Row::isHere)
+            .json("takenPerSecond", Row::takenPerSecond)
+            .column("TAKEN/S", row -> row.takenPerSecond().filter(taken -> row.isHere()), Look.SPARSE.leftOut(5))
+            .column("LAST HEARD", row -> ago(row.client.getSilentMillis()), Look.PLAIN.leftOut(4))
+            .json("leftAt", row -> row.left(client -> row.time(client.getLeftMillis())))
+            .json("left", row -> row.left(client -> row.saidGoodbye() ? "goodbye" : "silence"))
+            .column(
+                    "LEFT",
+                    row -> row.left(client ->
+                            ago(client.getLeftMillis()) + (row.saidGoodbye() ? ", closed normally" : ", timed out")),
+                    Look.SPARSE.broken())
+            .column(
+                    "REPLICA",
+                    row -> row.brokerGroup + "/" + (row.client.getReplicaId() == 0 ? "?" : row.client.getReplicaId()),
+                    Look.PLAIN.leftOut(3))
+            .column(
+                    "PROGRAM",
+                    row -> (language(row.client) + " " + row.client.getVersion()).strip(),
+                    Look.PLAIN.leftOut(2))
+            .column("ADDRESS", row -> row.client.getAddress(), Look.PLAIN.leftOut(1));
+
+    /** Those that are there; then those that left, the last one first. */
+    private static final Comparator<Row> ORDER = Comparator.<Row>comparingLong(
+                    row -> row.isHere() ? -1 : row.client.getLeftMillis())
+            .thenComparing(row -> row.client.getClientId());
+
+    private static String ago(long millis) {
+        return Durations.about(Duration.ofMillis(millis)) + " ago";
+    }
+
+    private static String does(ClientInfo client) {
+        String topics = String.join(", ", client.getTopicsList()) + (client.getMoreTopics() ? ", ..." : "");
+        if (!client.getGroup().isEmpty()) {
+            return ("consumes " + topics).strip() + " as " + client.getGroup();
+        }
+        return isProducer(client) ? ("produces " + topics).strip() : "";
+    }
+
+    /** Others asked for addresses and no more, as commands like this one do. */
+    private static boolean isNamed(ClientInfo client) {
+        return client.getClientType() != 0 || !client.getGroup().isEmpty();
+    }
+
+    /** Our push consumers name another one, by which brokers know how they work through an answer. */
+    private static String language(ClientInfo client) {
+        return client.getLanguage().equals("ARGOSY") ? "JAVA" : client.getLanguage();
+    }
+
+    private static boolean isProducer(ClientInfo client) {
+        return client.getClientType() == ClientType.PRODUCER_VALUE;
+    }
+
+    /** Such as push-consumer. */
+    private static String type(ClientInfo client) {
+        ClientType type = ClientType.forNumber(client.getClientType());
+        return type == null || type == ClientType.CLIENT_TYPE_UNSPECIFIED
+                ? "unknown"
+                : type.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    @Override
+    public Listing<Row> run(AdminClient admin, EachBrokerGroup each) {
+        List<Row> rows = each.list(
+                admin,
+                where -> admin.at(where).clients(group),
+                (client, where) -> new Row(client, where, Instant.now()));
+        rows.removeIf(row -> !isNamed(row.client));
+        rows.sort(ORDER);
+        return new Listing<>("Client", rows, FIELDS);
+    }
+}

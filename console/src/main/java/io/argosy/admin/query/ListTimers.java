@@ -1,0 +1,48 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Look;
+import io.argosy.proto.v1.ListTimersRequest;
+import io.argosy.proto.v1.ListTimersResponse;
+import io.argosy.proto.v1.TimerInfo;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * Lists the delayed messages that are due next. An empty topic or key matches all messages.
+ *
+ * @param count the maximum per broker group
+ */
+public record ListTimers(String topic, String key, int count) implements Query.Admin<Listing<ListTimers.Row>> {
+
+    public record Row(TimerInfo timer, String brokerGroup) {}
+
+    private static final Fields<Row> FIELDS = new Fields<Row>()
+            .both(
+                    "ID",
+                    "messageId",
+                    row -> row.timer.getMessageId(),
+                    Look.PLAIN.at(2).leftOut(1))
+            .both("TOPIC", "topic", row -> row.timer.getTopic(), Look.PLAIN.at(1))
+            .json("brokerGroup", Row::brokerGroup)
+            .both("DUE", "due", row -> Instant.ofEpochMilli(row.timer.getDueMillis()))
+            .both("HANDLE", "recallHandle", row -> row.timer.getRecallHandle(), Look.HANDLE.at(4))
+            .json("keys", row -> row.timer.getKeysList())
+            .column("KEYS", row -> String.join(" ", row.timer.getKeysList()), Look.PLAIN.leftOut(2));
+
+    @Override
+    public Listing<Row> run(AdminClient admin, EachBrokerGroup each) {
+        ListTimersRequest request = ListTimersRequest.newBuilder()
+                .setTopic(topic)
+                .setLimit(count)
+                .setKey(key)
+                .build();
+        List<Row> rows = EachBrokerGroup.rows(
+                each.ask(admin, stub -> stub.listTimers(request)), ListTimersResponse::getTimersList, Row::new);
+        // A broker of an earlier release does not look at keys.
+        rows.removeIf(row -> !key.isEmpty() && !row.timer.getKeysList().contains(key));
+        return new Listing<>("Timer", rows, FIELDS);
+    }
+}

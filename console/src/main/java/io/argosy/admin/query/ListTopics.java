@@ -1,0 +1,81 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Look;
+import io.argosy.client.internal.BrokerGroupAdmin.ListedTopic;
+import io.argosy.proto.v1.TopicFigures;
+import io.argosy.proto.v1.TopicInfo;
+import io.argosy.proto.v1.TopicType;
+import io.argosy.proto.v1.WhenFull;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
+
+/** Lists the topics, with one row for each broker group that hosts a topic. */
+public record ListTopics() implements Query.Admin<Listing<ListTopics.Row>> {
+
+    public record Row(ListedTopic topic, String brokerGroup) {
+
+        /** Without figures. */
+        Row(TopicInfo settings, String brokerGroup) {
+            this(new ListedTopic(settings, Optional.empty()), brokerGroup);
+        }
+
+        /** Older brokers report no type. */
+        public String type() {
+            return topic.settings().getType() == TopicType.TOPIC_TYPE_FIFO ? "fifo" : "normal";
+        }
+
+        String permission() {
+            return switch (topic.settings().getPermission()) {
+                case TOPIC_PERMISSION_READ -> "read";
+                case TOPIC_PERMISSION_WRITE -> "write";
+                case TOPIC_PERMISSION_NONE -> "none";
+                case TOPIC_PERMISSION_READ_WRITE, TOPIC_PERMISSION_UNSPECIFIED, UNRECOGNIZED -> "read-write";
+            };
+        }
+
+        String whenFull() {
+            return topic.settings().getWhenFull() == WhenFull.WHEN_FULL_REFUSE ? "refuse" : "delete-oldest";
+        }
+
+        /** Empty unless a shorter retention does not count yet. */
+        Optional<Long> ifShortened(ToLongFunction<TopicInfo> value) {
+            return Optional.of(value.applyAsLong(topic.settings())).filter(millis -> millis != 0);
+        }
+    }
+
+    public static final Fields<Row> FIELDS = new Fields<Row>()
+            .both("TOPIC", "name", row -> row.topic.name())
+            .both("BROKER GROUP", "brokerGroup", Row::brokerGroup, Look.PLAIN.leftOut(2))
+            .json("topicId", row -> row.topic.settings().getTopicId())
+            .both("QUEUES", "queues", row -> row.topic.settings().getQueueCount(), Look.PLAIN.leftOut(6))
+            .json("retentionMillis", row -> row.topic.settings().getRetentionMillis())
+            .column(
+                    "RETENTION",
+                    row -> Durations.format(row.topic.settings().getRetentionMillis()),
+                    Look.PLAIN.leftOut(3))
+            .json("oldRetentionMillis", row -> row.ifShortened(TopicInfo::getOldRetentionMillis))
+            .both(
+                    "RETENTION FROM",
+                    "retentionFrom",
+                    row -> row.ifShortened(TopicInfo::getOldRetentionUntilMillis)
+                            .map(Deleted::time),
+                    Look.SPARSE.leftOut(1))
+            .both("WHEN FULL", "whenFull", Row::whenFull, Look.PLAIN.leftOut(1))
+            .both("TYPE", "type", Row::type)
+            .both("PERMISSION", "permission", Row::permission, Look.PLAIN.leftOut(4))
+            .both("MESSAGES", "messages", row -> row.topic.figures().map(TopicFigures::getMessages), Look.SPARSE.at(1))
+            .both(
+                    "WRITTEN",
+                    "written",
+                    row -> row.topic.figures().map(TopicFigures::getWritten),
+                    Look.SPARSE.at(2).leftOut(5));
+
+    @Override
+    public Listing<Row> run(AdminClient admin, EachBrokerGroup each) {
+        return new Listing<>("Topic", each.list(admin, where -> admin.at(where).topics("", true), Row::new), FIELDS);
+    }
+}

@@ -1,0 +1,67 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Look;
+import io.argosy.proto.v1.ListTransactionsRequest;
+import io.argosy.proto.v1.ListTransactionsResponse;
+import io.argosy.proto.v1.TransactionInfo;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** Lists up to {@code count} open transactions of each broker group, oldest first. */
+public record ListTransactions(boolean parked, int count) implements Query.Admin<Listing<ListTransactions.Row>> {
+
+    public record Row(TransactionInfo open, String brokerGroup) {
+        <V> Optional<V> ofLeader(V value) {
+            return open.getWithoutLeader() ? Optional.empty() : Optional.of(value);
+        }
+    }
+
+    private static final Look UNKNOWN = Look.PLAIN.orElse("?");
+
+    private static final Fields<Row> FIELDS = new Fields<Row>()
+            .both("TRANSACTION", "transactionId", row -> row.open.getTransactionId(), Look.HANDLE.at(4))
+            .both("TOPIC", "topic", row -> row.open.getTopic(), Look.PLAIN.at(2))
+            .json("brokerGroup", Row::brokerGroup)
+            .both(
+                    "MESSAGE ID",
+                    "messageId",
+                    row -> row.open.getMessageId(),
+                    Look.PLAIN.at(3).leftOut(1))
+            .json("keys", row -> row.open.getKeysList())
+            .json("ageMillis", row -> row.open.getAgeMillis())
+            .column("AGE", row -> seconds(row.open.getAgeMillis() / 1000))
+            .both("STATE", "state", row -> row.open.getParked() ? "parked" : "open")
+            .both("ASKED", "checks", row -> row.ofLeader(row.open.getChecks()), UNKNOWN.leftOut(2))
+            .json("nextCheckMillis", row -> row.ofLeader(row.open.getNextCheckMillis()))
+            .column("NEXT", row -> row.ofLeader(next(row.open.getNextCheckMillis())), UNKNOWN.leftOut(3))
+            .column("KEYS", row -> String.join(" ", row.open.getKeysList()), Look.SPARSE);
+
+    private static String next(long millis) {
+        if (millis == 1) {
+            return "awaiting producer"; // The check is due, and no producer of the topic has received it.
+        }
+        return millis == 0 ? "never" : "in " + seconds(1 + millis / 1000);
+    }
+
+    private static String seconds(long seconds) {
+        return Durations.format(Duration.ofSeconds(seconds));
+    }
+
+    @Override
+    public Listing<Row> run(AdminClient admin, EachBrokerGroup each) {
+        ListTransactionsRequest request = ListTransactionsRequest.newBuilder()
+                .setParked(parked)
+                .setLimit(count)
+                .build();
+        List<Row> rows = EachBrokerGroup.rows(
+                each.ask(admin, stub -> stub.listTransactions(request)),
+                ListTransactionsResponse::getTransactionsList,
+                Row::new);
+        return new Listing<>("Transaction", rows, FIELDS);
+    }
+}

@@ -1,0 +1,153 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.FindMessagesRequest;
+import io.argosy.proto.v1.FindMessagesResponse;
+import io.argosy.proto.v1.FoundMessage;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BinaryOperator;
+import java.util.regex.Pattern;
+
+/** Asks all broker groups for messages, page by page, until there are enough, nothing is left, or time is up. */
+public final class MessageFinder {
+
+    /**
+     * What was found.
+     *
+     * @param whole whether all of the log was looked at that had to be
+     * @param readBytes of log
+     *
+     */
+    public record Result(List<ShownMessage> messages, boolean whole, long readBytes) {
+
+        public Result {
+            messages = List.copyOf(messages);
+        }
+    }
+
+    /** As all clients make them; that for Rust writes a part of its digits in lower case. */
+    private static final Pattern ID = Pattern.compile("01[0-9A-Fa-f]{32}");
+
+    /**
+     * In all topics a message comes with its letters, which do not count: more are asked for than a small limit needs.
+     */
+    private static final int COPIES_AT_ONCE = 100;
+
+    private final AdminClient admin;
+    private final EachBrokerGroup each;
+
+    public MessageFinder(AdminClient admin, EachBrokerGroup each) {
+        this.admin = admin;
+        this.each = each;
+    }
+
+    /**
+     * The ids that somebody may mean, the likeliest first: as it was typed, then as most clients write it.
+     *
+     * @throws CommandFailure if there is none: a search would take it for one without an id
+     */
+    public static List<String> ids(String typed) {
+        String id = typed.strip();
+        CommandFailure.usageIf(
+                id.isEmpty(),
+                "the message ID is empty; specify an ID. 'argosy message list' shows the IDs of messages");
+        String upper = id.toUpperCase(Locale.ROOT);
+        return id.equals(upper) || !ID.matcher(id).matches() ? List.of(id) : List.of(id, upper);
+    }
+
+    /** @param whole whether all of the log was looked at */
+    public static CommandFailure missing(String id, boolean whole) {
+        String reason;
+        if (!ID.matcher(id).matches()) {
+            reason = "'" + id + "' is not a message ID; to search by key, use 'argosy message query --key KEY'";
+        } else if (whole) {
+            reason = "no message has the ID " + id
+                    + ". The message may have been deleted, or you may lack the describe permission on its topic";
+        } else {
+            reason = "no message with the ID " + id
+                    + " was found before the search timed out; use a longer timeout, such as --timeout 5m";
+        }
+        return CommandFailure.refused(reason);
+    }
+
+    /** Up to the limit, in the order of their times. */
+    public Result find(List<Group> groups, FindMessagesRequest request, int limit) {
+        long endNanos = System.nanoTime() + admin.timeout().toNanos();
+        List<ShownMessage> messages = new ArrayList<>();
+        boolean whole = true;
+        long readBytes = 0;
+
+        for (Part<Result> part : each.ask(admin, groups, group -> find(group, request, limit, endNanos))) {
+            messages.addAll(part.answer().messages);
+            whole &= part.answer().whole;
+            readBytes += part.answer().readBytes;
+        }
+        Comparator<ShownMessage> byTime = Comparator.comparing(ShownMessage::storedAt);
+        messages.sort(request.getNewestFirst() ? byTime.reversed() : byTime);
+        return new Result(messages.subList(0, Math.min(limit, messages.size())), whole, readBytes);
+    }
+
+    private static boolean isInAllTopics(FindMessagesRequest request) {
+        return request.getTopic().isEmpty() && !request.getKey().isEmpty();
+    }
+
+    /**
+     * Each message once, however often it became a dead letter and was sent back: as its topic had it first, if that
+     * still has it.
+     */
+    static List<ShownMessage> originals(List<ShownMessage> messages) {
+        Comparator<ShownMessage> best =
+                Comparator.comparing(ShownMessage::isLetter).thenComparing(ShownMessage::storedAt);
+        Map<List<String>, ShownMessage> originals = new LinkedHashMap<>();
+        messages.forEach(message -> originals.merge(message.original(), message, BinaryOperator.minBy(best)));
+        return new ArrayList<>(originals.values());
+    }
+
+    private FindMessagesResponse ask(Group group, FindMessagesRequest request) {
+        try {
+            return admin.ask(group, stub -> stub.findMessages(request));
+        } catch (CommandFailure e) {
+            // As "not found" it would be left out in silence, as if it had no such message.
+            if (isInAllTopics(request) && e.code().equals(Optional.of(AdminCode.ADMIN_CODE_NOT_FOUND))) {
+                throw CommandFailure.unreachable("broker group " + group.name()
+                        + " runs an older version that can search only one topic at a time: specify the topic");
+            }
+            throw e;
+        }
+    }
+
+    private Result find(Group group, FindMessagesRequest request, int limit, long endNanos) {
+        List<ShownMessage> messages = new ArrayList<>();
+        long readBytes = 0;
+
+        String next = "";
+        do {
+            FindMessagesRequest page = request.toBuilder()
+                    .setNext(next)
+                    .setLimit(isInAllTopics(request) ? Math.max(limit, COPIES_AT_ONCE) : limit - messages.size())
+                    .build();
+            FindMessagesResponse answer = ask(group, page);
+            for (FoundMessage found : answer.getMessagesList()) {
+                messages.add(ShownMessage.of(found, group.name()));
+            }
+            if (isInAllTopics(request)) {
+                messages = originals(messages);
+            }
+            readBytes += answer.getReadBytes();
+
+            next = answer.getNext();
+        } while (!next.isEmpty() && messages.size() < limit && System.nanoTime() - endNanos < 0);
+        return new Result(messages, next.isEmpty() || messages.size() >= limit, readBytes);
+    }
+}

@@ -1,0 +1,131 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.format.Fields;
+import io.argosy.proto.v1.ExplainMessageResponse;
+import io.argosy.proto.v1.LifeEvent;
+import io.argosy.proto.v1.MessageFate;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * What became of a message for one consumer group in one topic. A letter that is sent back has another place in its
+ * topic, where all groups get it once more, and each place has a fate.
+ *
+ * @param fate the one that tells most; of equal ones the newest
+ * @param deadLetters how often the group gave it up
+ * @param failure what its consumer said of the last attempt, if that failed
+ * @param wasDone the group was done with it before, though the fate is another one
+ * @param again the group has had it, and will get it once more
+ */
+public record Outcome(MessageFate fate, long deadLetters, String failure, boolean wasDone, boolean again) {
+
+    private static final String UNREAD = "UNREAD";
+    private static final String IN_WORK = "IN_WORK";
+    private static final String COMES_AGAIN = "COMES_AGAIN";
+    private static final String DONE = "DONE";
+    private static final String DEAD_LETTER = "DEAD_LETTER";
+
+    public static final Fields<Outcome> FIELDS = new Fields<Outcome>()
+            .json(Outcome::fate, LifeWords.FATES)
+            .json("deadLetters", outcome -> Optional.of(outcome.deadLetters).filter(count -> count > 0))
+            .said("failure", Outcome::failure)
+            .json("wasDone", outcome -> Optional.of(true).filter(yes -> outcome.wasDone))
+            .json("again", outcome -> Optional.of(true).filter(yes -> outcome.again))
+            .json("text", Outcome::sentence);
+
+    /** In the order of the fates, which is by group, topic and offset. */
+    public static List<Outcome> of(ExplainMessageResponse life) {
+        Map<List<String>, List<MessageFate>> byReader = new LinkedHashMap<>();
+        for (MessageFate fate : life.getFatesList()) {
+            byReader.computeIfAbsent(List.of(fate.getGroup(), fate.getPlace().getTopic()), first -> new ArrayList<>())
+                    .add(fate);
+        }
+        return byReader.values().stream()
+                .map(fates -> of(fates, life.getEventsList()))
+                .toList();
+    }
+
+    private static Outcome of(List<MessageFate> fates, List<LifeEvent> events) {
+        MessageFate first = fates.get(0);
+        List<LifeEvent> steps = events.stream()
+                .filter(event -> event.getGroup().equals(first.getGroup()))
+                .toList();
+        List<String> states = fates.stream().map(MessageFate::getState).toList();
+        long deadLetters = states.stream().filter(DEAD_LETTER::equals).count();
+        boolean letterWaits = deadLetters
+                > steps.stream()
+                        .filter(step -> step.getWhat().equals("SENT_BACK"))
+                        .count();
+        MessageFate fate = newest(fates, Set.of(IN_WORK, COMES_AGAIN))
+                .or(() -> newest(fates, letterWaits ? Set.of(DONE, DEAD_LETTER) : Set.of(DONE)))
+                .or(() -> newest(fates, Set.of(UNREAD)))
+                .orElse(fates.get(fates.size() - 1));
+        String failure = steps.stream()
+                .filter(step -> step.getPlace().equals(fate.getPlace()))
+                .reduce((older, newer) -> newer)
+                .map(LifeEvent::getFailure)
+                .orElse("");
+        // A group that went back has no fate that tells of it.
+        boolean done = states.contains(DONE)
+                || steps.stream()
+                        .anyMatch(step -> step.getWhat().equals("ACKNOWLEDGED")
+                                && step.getPlace()
+                                        .getTopic()
+                                        .equals(fate.getPlace().getTopic()));
+        boolean isOpen = fate.getState().equals(IN_WORK) || fate.getState().equals(COMES_AGAIN);
+        return new Outcome(
+                fate,
+                deadLetters,
+                failure,
+                done && !fate.getState().equals(DONE),
+                states.contains(UNREAD) && !isOpen && (done || deadLetters > 0));
+    }
+
+    private static Optional<MessageFate> newest(List<MessageFate> fates, Set<String> states) {
+        return fates.stream().filter(each -> states.contains(each.getState())).reduce((older, newer) -> newer);
+    }
+
+    String topic() {
+        return fate.getPlace().getTopic();
+    }
+
+    /** Such as {@code gave it up 3 times: it is a dead letter}. */
+    public String sentence() {
+        boolean isLetter = fate.getState().equals(DEAD_LETTER);
+        String now = LifeWords.sentence(fate);
+        if (isLetter && deadLetters > 1) {
+            now = "moved to the dead-letter queue " + LifeWords.times(deadLetters);
+        } else if (again && fate.getState().equals(UNREAD)) {
+            now = "will be redelivered from " + LifeWords.place(fate.getPlace());
+        }
+        return now
+                + besides()
+                + (isLetter || deadLetters == 0 ? "" : "; it was dead-lettered " + LifeWords.times(deadLetters));
+    }
+
+    /** For a cell of a table, such as {@code billing: dead letter}. */
+    public String brief() {
+        String state = switch (fate.getState()) {
+            case UNREAD -> again ? "will be redelivered" : "not read yet";
+            case IN_WORK -> "in flight";
+            case COMES_AGAIN ->
+                fate.getAttempts() == 0 ? "will be redelivered" : "failed " + LifeWords.times(fate.getAttempts());
+            case DONE -> "done";
+            case "UNWANTED" -> "filtered out";
+            case "PASSED_OVER" -> "skipped";
+            case DEAD_LETTER -> "dead letter" + (deadLetters == 1 ? "" : " " + LifeWords.times(deadLetters));
+            default -> fate.getState();
+        };
+        return fate.getGroup() + ": " + state + besides();
+    }
+
+    private String besides() {
+        return LifeWords.because(failure)
+                + (again && !fate.getState().equals(UNREAD) ? ", and will be redelivered" : "")
+                + (wasDone ? ", was acknowledged before" : "");
+    }
+}

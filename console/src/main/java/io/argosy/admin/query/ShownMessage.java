@@ -1,0 +1,239 @@
+package io.argosy.admin.query;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Timestamp;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.ControlCharacters;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Look;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.proto.v1.FoundMessage;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.name.LetterProperties;
+import io.argosy.wire.name.ResourceNames;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A message that was found or received, in words and in JSON.
+ *
+ * @param offset empty for one that waits
+ * @param due when it is delivered, if it waits for that
+ */
+public record ShownMessage(
+        String id,
+        String topic,
+        String brokerGroup,
+        int queueId,
+        Optional<Long> offset,
+        Optional<Instant> due,
+        Instant storedAt,
+        Content content) {
+
+    /**
+     * What its producer said of it, and its body.
+     *
+     * @param attempt how often it was handed out, if it was received
+     * @param text its body; empty if that is no UTF-8
+     * @param lacks the right that the caller would need for its keys, properties and body; empty if it has them
+     */
+    public record Content(
+            Instant bornAt,
+            Optional<String> bornHost,
+            Optional<Integer> attempt,
+            Optional<String> tag,
+            Optional<String> messageGroup,
+            Optional<String> traceParent,
+            Collection<String> keys,
+            Map<String, String> properties,
+            ByteBuffer body,
+            Optional<String> text,
+            String lacks) {
+
+        public static final Fields<Content> FIELDS = new Fields<Content>()
+                .json("bornAt", Content::bornAt)
+                .json("bornHost", Content::bornHost)
+                .json("deliveryAttempt", Content::attempt)
+                .json("tag", Content::tag)
+                .json("messageGroup", Content::messageGroup)
+                .json("traceParent", Content::traceParent)
+                .json("keys", Content::keys)
+                .json("properties", Content::properties)
+                .json("body", content -> content.text.filter(text -> content.lacks.isEmpty()))
+                .json("bodyBase64", Content::base64)
+                .said("lacks", Content::lacks);
+
+        public static Content of(Message message, String lacks) {
+            SystemProperties system = message.getSystemProperties();
+            ByteBuffer body = message.getBody().asReadOnlyByteBuffer();
+            return new Content(
+                    at(system.getBornTimestamp()),
+                    Optional.of(system.getBornHost()),
+                    Optional.empty(),
+                    system.hasTag() ? Optional.of(system.getTag()) : Optional.empty(),
+                    system.hasMessageGroup() ? Optional.of(system.getMessageGroup()) : Optional.empty(),
+                    traceParent(message),
+                    system.getKeysList(),
+                    message.getUserPropertiesMap(),
+                    body,
+                    text(body),
+                    lacks);
+        }
+
+        /** Official clients have a field for it, ours a property with the name that W3C gave it. */
+        private static Optional<String> traceParent(Message message) {
+            return Optional.of(message.getSystemProperties().getTraceContext())
+                    .filter(context -> !context.isEmpty())
+                    .or(() -> Optional.ofNullable(message.getUserPropertiesMap().get("traceparent")));
+        }
+
+        private static Instant at(Timestamp time) {
+            return Instant.ofEpochSecond(time.getSeconds(), time.getNanos());
+        }
+
+        private static Optional<String> text(ByteBuffer body) {
+            try {
+                return Optional.of(UTF_8.newDecoder().decode(body.duplicate()).toString());
+            } catch (CharacterCodingException e) {
+                return Optional.empty();
+            }
+        }
+
+        private Optional<String> base64() {
+            if (text.isPresent() || !lacks.isEmpty()) {
+                return Optional.empty();
+            }
+            byte[] bytes = new byte[body.remaining()];
+            body.duplicate().get(bytes);
+            return Optional.of(Base64.getEncoder().encodeToString(bytes));
+        }
+    }
+
+    public static final Fields<ShownMessage> FIELDS = new Fields<ShownMessage>()
+            .both("ID", "messageId", ShownMessage::id)
+            .json("topic", ShownMessage::topic)
+            .both(
+                    "BROKER GROUP",
+                    "brokerGroup",
+                    ShownMessage::brokerGroup,
+                    Look.PLAIN.at(4).leftOut(1))
+            .json("queueId", ShownMessage::queueId)
+            .json("queueOffset", ShownMessage::offset)
+            .json("waits", message -> message.isInQueue() ? Optional.empty() : Optional.of(true))
+            .json("parked", message -> Optional.of(true).filter(yes -> message.isParked()))
+            .json("due", ShownMessage::due)
+            .both("STORED", "storedAt", ShownMessage::storedAt)
+            .json(ShownMessage::content, Content.FIELDS)
+            .column("KEYS", ShownMessage::keys, Look.SPARSE.leftOut(3))
+            .column(
+                    "QUEUE/OFFSET",
+                    message -> message.offset
+                            .map(offset -> message.queueId + "/" + offset)
+                            .orElseGet(message::place),
+                    Look.PLAIN.leftOut(2))
+            .column("BODY", ShownMessage::body, Look.PLAIN.leftOut(4).broken());
+
+    public static ShownMessage of(FoundMessage found, String brokerGroup) {
+        Message message = parse(found.getMessage());
+        return new ShownMessage(
+                message.getSystemProperties().getMessageId(),
+                found.getTopic(),
+                brokerGroup,
+                found.getQueueId(),
+                found.hasOffset() ? Optional.of(found.getOffset()) : Optional.empty(),
+                found.hasDueMillis() ? Optional.of(Instant.ofEpochMilli(found.getDueMillis())) : Optional.empty(),
+                Instant.ofEpochMilli(found.getStoredMillis()),
+                Content.of(message, found.getLacks()));
+    }
+
+    public static ShownMessage of(ReceivedMessage message) {
+        return new ShownMessage(
+                message.messageId(),
+                message.topic(),
+                message.queue().group(),
+                message.queue().queueId(),
+                Optional.of(message.queueOffset()),
+                Optional.empty(),
+                message.storedAt(),
+                new Content(
+                        message.bornAt(),
+                        Optional.empty(),
+                        Optional.of(message.deliveryAttempt()),
+                        message.tag(),
+                        message.messageGroup(),
+                        Optional.empty(),
+                        message.keys(),
+                        message.properties(),
+                        message.bodyBuffer(),
+                        Content.text(message.bodyBuffer()),
+                        ""));
+    }
+
+    public static Message parse(ByteString bytes) {
+        try {
+            return Message.parseFrom(bytes);
+        } catch (InvalidProtocolBufferException e) {
+            throw CommandFailure.failed("cannot decode a message from the cluster: " + e.getMessage());
+        }
+    }
+
+    public boolean isInQueue() {
+        return offset.isPresent();
+    }
+
+    public boolean isParked() {
+        return !isInQueue() && due.isEmpty() && LifeWords.isParked(storedAt);
+    }
+
+    public boolean isLetter() {
+        return ResourceNames.isDeadLetters(topic);
+    }
+
+    /** Equal for a message, its dead letters, and what was sent back of those. */
+    List<String> original() {
+        return List.of(brokerGroup, id, isLetter() ? property(LetterProperties.ORIGIN_TOPIC) : topic);
+    }
+
+    /** Such as {@code queue 3, offset 120}. */
+    public String place() {
+        return offset.map(known -> "queue " + queueId + ", offset " + known)
+                .or(() -> due.map(time -> "scheduled for " + time))
+                .orElse(isParked() ? LifeWords.PARKED : "waiting for its transaction to commit");
+    }
+
+    public String keys() {
+        return String.join(", ", content.keys);
+    }
+
+    public String property(String name) {
+        return content.properties.getOrDefault(name, "?");
+    }
+
+    /** Of a dead letter: what its consumer said; empty if it said nothing. */
+    public String failure() {
+        return content.properties.getOrDefault(LetterProperties.FAILURE, "");
+    }
+
+    /** For people; control characters are as they are. */
+    public String body() {
+        if (!content.lacks.isEmpty()) {
+            return "(not shown: requires permission to " + content.lacks + ")";
+        }
+        return content.text.orElseGet(() -> "(" + content.body.remaining() + " bytes that are not text)");
+    }
+
+    /** In one line, with nothing that commands a terminal. */
+    public String bodyInLine() {
+        return ControlCharacters.shown(body());
+    }
+}

@@ -1,0 +1,55 @@
+package io.argosy.admin.query;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.query.ListTopics.Row;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.NewestSettings;
+import io.argosy.proto.v1.TopicInfo;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Function;
+
+/** A topic, as each broker group that has it tells it; at least one. */
+public record TopicPlaces(List<Part<TopicInfo>> parts) {
+    public TopicPlaces {
+        parts = parts.stream()
+                .sorted(Comparator.comparing(part -> part.group().name()))
+                .toList();
+    }
+
+    public static <T> TopicPlaces of(List<Part<T>> responses, Function<T, TopicInfo> topic) {
+        return new TopicPlaces(responses.stream().map(part -> part.map(topic)).toList());
+    }
+
+    public List<Group> groups() {
+        return parts.stream().map(Part::group).toList();
+    }
+
+    /** With the settings that all will have. */
+    public TopicInfo newest() {
+        return NewestSettings.among(parts.stream().map(Part::answer).toList());
+    }
+
+    public List<Integer> shares() {
+        return parts.stream().map(part -> part.answer().getQueueCount()).toList();
+    }
+
+    public int queues() {
+        return shares().stream().mapToInt(Integer::intValue).sum();
+    }
+
+    /** The fields of the first place stand where those of the only one always stood. */
+    public ObjectNode json() {
+        return ListTopics.FIELDS
+                .json(new Row(parts.get(0).answer(), EachBrokerGroup.names(parts)))
+                .put("queues", queues());
+    }
+
+    public List<Row> rows() {
+        return parts.stream()
+                .map(part -> new Row(part.answer(), part.group().name()))
+                .toList();
+    }
+}

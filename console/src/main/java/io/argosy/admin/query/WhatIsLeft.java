@@ -1,0 +1,223 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.ControlCharacters;
+import io.argosy.admin.format.Fields;
+import io.argosy.admin.format.Words;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.BrokerGroupAdmin.ListedGroup;
+import io.argosy.proto.v1.DescribeLeftRequest;
+import io.argosy.proto.v1.DescribeLeftResponse;
+import io.argosy.proto.v1.GroupFigures;
+import io.argosy.proto.v1.HeldTopic;
+import io.argosy.proto.v1.Left;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BinaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * What keeps a broker group from leaving the cluster: what its leader tells, and what only the other groups know.
+ *
+ * @param kept messages that it has, read or not
+ * @param deleted topics that could still come back
+ * @param passed producers that still send to it, with the age of their last send; they do not keep it
+ */
+public record WhatIsLeft(
+        String brokerGroup,
+        boolean leaving,
+        List<Left> items,
+        long kept,
+        List<HeldTopic> deleted,
+        SortedMap<String, Duration> passed) {
+
+    private static final int PRODUCERS_SHOWN = 10;
+    private static final int TOPICS_SHOWN = 10;
+
+    private static GroupFigures figures(ListedGroup group) {
+        return group.figures()
+                .orElseThrow(() -> CommandFailure.unreachable(
+                        "cannot check the consumer groups of another broker group, because that broker group has"
+                                + " no leader; check 'argosy raft status' and try again"));
+    }
+
+    /** @throws CommandFailure if any of the groups cannot be asked */
+    public static WhatIsLeft in(Group group, List<Group> all, AdminClient admin) {
+        DescribeLeftResponse own =
+                admin.ask(group, stub -> stub.describeLeft(DescribeLeftRequest.getDefaultInstance()));
+        Set<String> elsewhere = new HashSet<>();
+        Map<String, Set<String>> readers = new HashMap<>();
+        Set<String> unstarted = new TreeSet<>(own.getUnstartedGroupsList());
+        for (Group other : all) {
+            if (other.name().equals(group.name())) {
+                continue;
+            }
+            if (!other.leaving()) {
+                admin.at(other).topics().forEach(topic -> elsewhere.add(topic.getName()));
+            }
+            for (ListedGroup listed : admin.at(other).groups("", true)) {
+                GroupFigures reader = figures(listed);
+                if (reader.getTopicsCount() > 0 || reader.getClients() > 0) {
+                    unstarted.remove(reader.getName());
+                }
+                reader.getTopicsList()
+                        .forEach(topic -> readers.computeIfAbsent(topic, first -> new TreeSet<>())
+                                .add(reader.getName()));
+            }
+        }
+        List<Left> items = new ArrayList<>(own.getLeftList());
+        for (HeldTopic topic : own.getTopicsList()) {
+            Left.Builder about = Left.newBuilder().setTopic(topic.getName());
+            if (!elsewhere.contains(topic.getName())
+                    && !items.contains(about.setKind(Left.Kind.FIFO_TOPIC).build())) {
+                items.add(about.setKind(Left.Kind.ONLY_PLACE).build());
+            }
+            about.setKind(Left.Kind.UNREAD).setCount(topic.getMessages());
+            for (String reader : readers.getOrDefault(topic.getName(), Set.of())) {
+                if (topic.getMessages() > 0 && !topic.getReadersList().contains(reader)) {
+                    items.remove(about.clearGroup().build()); // It has a reader after all.
+                    items.add(about.setGroup(reader).build());
+                }
+            }
+        }
+        long kept =
+                own.getTopicsList().stream().mapToLong(HeldTopic::getMessages).sum();
+        if (kept > 0) {
+            unstarted.forEach(name -> items.add(Left.newBuilder()
+                    .setKind(Left.Kind.UNSTARTED)
+                    .setGroup(name)
+                    .setCount(kept)
+                    .build()));
+        }
+        return new WhatIsLeft(
+                group.name(), own.getLeaving(), items, kept, own.getDeletedTopicsList(), passed(group, admin));
+    }
+
+    /** Each replica passes sends on by itself. */
+    private static SortedMap<String, Duration> passed(Group group, AdminClient admin) {
+        SortedMap<String, Duration> passed = new TreeMap<>();
+        admin.describeEach(group).stream()
+                .flatMap(said -> said.answer().stream())
+                .flatMap(replica -> replica.getPassedProducersList().stream())
+                .forEach(producer -> passed.merge(
+                        producer.getClientId(),
+                        Duration.ofMillis(producer.getAgeMillis()),
+                        BinaryOperator.minBy(Comparator.naturalOrder())));
+        return passed;
+    }
+
+    /** Empty if no producer still sends to it. */
+    public Optional<String> warning() {
+        if (passed.isEmpty()) {
+            return Optional.empty();
+        }
+        String producers = passed.entrySet().stream()
+                .sorted(Map.Entry.comparingByValue())
+                .limit(PRODUCERS_SHOWN)
+                .map(last -> System.lineSeparator() + "  " + ControlCharacters.shown(last.getKey()) + ", last "
+                        + last.getValue().toSeconds() + " s ago")
+                .collect(Collectors.joining());
+        return Optional.of(
+                "warning: " + brokerGroup + " still forwards the sends of " + Words.count(passed.size(), "producer")
+                        + ". Restart Node.js producers: they never refresh their route, so they fail once the broker"
+                        + " group is removed. Go and Rust producers switch within 30 s of the removal." + producers);
+    }
+
+    /** What does not keep it, and is deleted with it; empty if there is nothing. */
+    public Optional<String> loss() {
+        List<String> lost = new ArrayList<>();
+        if (kept > 0) {
+            lost.add(Words.count(kept, "message")
+                    + " that all consumer groups have read, but that could still be replayed");
+        }
+        if (!deleted.isEmpty()) {
+            lost.add(Words.count(deleted.size(), "deleted topic") + " that could still be restored: "
+                    + deleted.stream()
+                            .sorted(Comparator.comparingLong(HeldTopic::getMessages)
+                                    .reversed())
+                            .limit(TOPICS_SHOWN)
+                            .map(topic -> topic.getName() + " with " + Words.count(topic.getMessages(), "message"))
+                            .collect(Collectors.joining(", "))
+                    + (deleted.size() > TOPICS_SHOWN ? ", and more that 'argosy topic list --deleted' shows" : ""));
+        }
+        return lost.isEmpty() ? Optional.empty() : Optional.of("this deletes " + String.join(", and ", lost));
+    }
+
+    public Fields<Left> fields() {
+        return new Fields<Left>()
+                .json("kind", left -> left.getKind().name().toLowerCase(Locale.ROOT))
+                .said("topic", Left::getTopic)
+                .said("group", Left::getGroup)
+                .json("count", Left::getCount)
+                .json("more", Left::getMore)
+                .json("until", left -> until(left).map(Instant::toString))
+                .json("text", this::text);
+    }
+
+    private static Optional<Instant> until(Left left) {
+        return Optional.of(left.getUntilMillis())
+                .filter(millis -> millis > 0)
+                .map(millis -> Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS));
+    }
+
+    /** A line for each. */
+    public String text() {
+        return items.stream().map(left -> "  " + text(left)).collect(Collectors.joining(System.lineSeparator()));
+    }
+
+    /** What it is, and how it ends. */
+    private String text(Left left) {
+        String here = " --broker-group " + brokerGroup;
+        String topic = "topic " + left.getTopic();
+        String until = until(left).map(Instant::toString).orElse("?");
+        return switch (left.getKind()) {
+            case UNREAD ->
+                Words.count(left.getCount(), "message") + " of " + topic
+                        + (left.getGroup().isEmpty()
+                                ? " that no consumer group reads. Consume them, or run: argosy topic delete "
+                                        + left.getTopic() + here
+                                : " that " + left.getGroup() + " has not read. Wait, or: argosy group seek "
+                                        + left.getGroup() + " " + left.getTopic() + " --to-latest" + here);
+            case UNSTARTED ->
+                Words.count(left.getCount(), "message") + " that " + left.getGroup()
+                        + " may need, because that consumer group has not subscribed to a topic yet. Start its"
+                        + " consumers, delete the consumer group, or run: argosy group alter " + left.getGroup()
+                        + " --from latest";
+            case DELAYED ->
+                Words.count(left.getCount(), "delayed message") + ", the last one due at " + until
+                        + (left.getMore() ? " or later" : "") + ". Wait, or recall them: argosy timer list";
+            case TRANSACTIONS ->
+                (left.getMore() ? "at least " : "") + Words.count(left.getCount(), "open transaction")
+                        + ". Wait, or commit or roll them back: argosy txn list";
+            case LETTERS ->
+                Words.count(left.getCount(), "dead letter") + " of " + left.getGroup() + ": argosy dlq redrive "
+                        + left.getGroup() + " --only-this-group, or: argosy topic delete " + left.getTopic() + here;
+            case FIFO_TOPIC ->
+                topic + " is a FIFO topic and cannot move to another broker group. Delete the topic once it has"
+                        + " been consumed. Alternatively, keep the broker group and move it to other machines:"
+                        + " argosy raft replace";
+            case ONLY_PLACE ->
+                topic + " has no queues in a remaining broker group: argosy broker-group drain " + brokerGroup;
+            case HOME ->
+                "this is the home broker group, which handles changes to users and permissions. Select"
+                        + " another home: argosy cluster home OTHER";
+            case OLD_ROUTES -> Words.count(left.getCount(), "producer") + " may have old routes until " + until;
+            case KIND_UNSPECIFIED, UNRECOGNIZED ->
+                "data that this version of argosy does not recognize; upgrade the CLI for details";
+        };
+    }
+}
