@@ -89,6 +89,9 @@ public final class GroupCommand extends CommandGroup {
             for (Part<DescribeGroupResponse> part : group.parts()) {
                 DescribeGroupResponse answer = part.answer();
                 notes.add(GroupSettingsCommands.text(answer.getSettings()));
+                if (answer.hasRemotingMode()) {
+                    notes.add(GroupSettingsCommands.remotingNote(answer.getSettings()));
+                }
                 if (group.conflicts().isEmpty() && !group.broadcasting()) {
                     notes.addAll(filterNotes(answer.getFiltersList()));
                 }

@@ -356,4 +356,16 @@ final class GroupSettingsCommands {
                 + ackTimeoutLine(settings)
                 + pause;
     }
+
+    /** Names the settings in {@link #text} that remoting consumers ignore. They use only attempts and delays that an operator set. */
+    static String remotingNote(GroupSettingsInfo settings) {
+        return "these settings do not apply to remoting consumers: "
+                + (settings.getOwn().getAttempts() == 0
+                        ? "the default attempts (each client sets its own limit), "
+                        : "")
+                + (settings.getOwn().getDelays().getMillisCount() == 0
+                        ? "the default delays (RocketMQ's delay levels apply), "
+                        : "")
+                + "waiting if everything fails, and the acknowledgement timeout";
+    }
 }

@@ -322,6 +322,24 @@ final class RemotingSetupTest {
         }
     }
 
+    @Test
+    void describeNamesTheRetrySettingsThatRemotingConsumersIgnore() throws IOException {
+        run("group", "create", "retrying");
+        assertThat(run("group", "describe", "retrying").out())
+                .contains("17 attempts")
+                .doesNotContain("do not apply");
+
+        consumer("a", "retrying", "", tags("events", "*"));
+        assertThat(run("group", "describe", "retrying").out())
+                .contains("do not apply to remoting consumers: the default attempts", "the default delays");
+        assertThat(run("group", "describe", "retrying", "-o", "json").out()).doesNotContain("do not apply");
+
+        run("group", "alter", "retrying", "--attempts=3", "--delays=1m");
+        assertThat(run("group", "describe", "retrying").out())
+                .contains(
+                        "do not apply to remoting consumers: waiting if everything fails, and the acknowledgement timeout");
+    }
+
     @Command(name = "outer")
     private static final class Outer {
         @Mixin
