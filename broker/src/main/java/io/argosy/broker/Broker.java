@@ -7,6 +7,7 @@ import io.argosy.broker.metrics.GroupMetrics;
 import io.argosy.broker.protocol.admin.AdminListener;
 import io.argosy.broker.protocol.registration.OtherGroups;
 import io.argosy.broker.protocol.registration.Registrar;
+import io.argosy.broker.protocol.rocketmq.ProducerCalls;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.StoredTotals;
@@ -90,7 +91,8 @@ public final class Broker implements AutoCloseable {
         leading = replica.leading(lifecycle);
         ports = new Ports(replica, leading, lifecycle);
         raft = replica.run(ports.plane.relayService(), lifecycle);
-        AskedTransactions askedTransactions = leading.begin(ports.plane.questions()::comeFrom, lifecycle);
+        AskedTransactions askedTransactions =
+                leading.begin(ports.plane.questions()::comeFrom, ProducerCalls::statusCheck, lifecycle);
         measure(replica, leading);
         Registration registration = new Registration(replica, leading, ports, lifecycle);
         AdminListener admin = ports.openForTools(

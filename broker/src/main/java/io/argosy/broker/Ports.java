@@ -3,7 +3,6 @@ package io.argosy.broker;
 import com.sun.management.OperatingSystemMXBean;
 import io.argosy.broker.leader.Leading;
 import io.argosy.broker.leader.core.GroupLeadership;
-import io.argosy.broker.leader.quota.LimitedCalls;
 import io.argosy.broker.leader.remoting.HalfTickets;
 import io.argosy.broker.leader.remoting.StoredTopicNumbers;
 import io.argosy.broker.leader.timer.AskedTransactions;
@@ -19,6 +18,7 @@ import io.argosy.broker.protocol.registration.SettingsCopies;
 import io.argosy.broker.protocol.rocketmq.BrokerRoutes;
 import io.argosy.broker.protocol.rocketmq.ClientCalls;
 import io.argosy.broker.protocol.rocketmq.ClientPlaneServer;
+import io.argosy.broker.protocol.rocketmq.LimitedCalls;
 import io.argosy.broker.protocol.rocketmq.RelayLimits;
 import io.argosy.broker.protocol.rocketmq.RemotingProducerGate;
 import io.argosy.broker.protocol.rocketmq.StreamService;
@@ -133,7 +133,7 @@ final class Ports {
                 "argosy.fetch.waiting.bytes", "Bytes of answers whose clients read slowly", fetching::underWayBytes);
         bulk = new BulkService(
                 fetching,
-                leading.publishCompact(),
+                leading.batchPublisher(),
                 leadership,
                 this::replicas,
                 replica.timers,

@@ -12,6 +12,7 @@ import io.argosy.broker.leader.retention.Keeping;
 import io.argosy.broker.leader.timer.Delays;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
+import io.argosy.broker.protocol.rocketmq.SendHandler;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
@@ -72,7 +73,7 @@ public final class LeaderUnderTest {
     public AutoCreate autoCreate = AutoCreate.DEFAULT;
 
     public WriteGate gate = WriteGate.OPEN;
-    private Optional<SendMessage> call = Optional.empty();
+    private Optional<SendHandler> call = Optional.empty();
     public String language = "JAVA";
     public String userAgent = "grpc-java-netty/1.0";
     /** Whose client sends; empty if it has no access key. */
@@ -128,11 +129,11 @@ public final class LeaderUnderTest {
     public Answer begin(ByteString request) {
         Answer answer = new Answer();
         if (call.isEmpty()) {
-            call = Optional.of(new SendMessage(
+            call = Optional.of(new SendHandler(new SendMessage(
                     proposals,
                     new TopicDoor(proposals, topics, autoCreate, CreateTopic.RETENTION_DEFAULT, gate(), clock),
                     new Delays("g1", features, waiting, () -> true),
-                    clock));
+                    clock)));
         }
         call.get()
                 .handle(

@@ -1,7 +1,13 @@
 package io.argosy.broker.leader;
 
+import io.argosy.broker.api.AtomicPublisher;
+import io.argosy.broker.api.BatchPublisher;
 import io.argosy.broker.api.BatchReads;
+import io.argosy.broker.api.DelayedMessages;
+import io.argosy.broker.api.Publisher;
 import io.argosy.broker.api.QueueAssignments;
+import io.argosy.broker.api.Transactions;
+import io.argosy.broker.api.Transactions.StatusCheckEncoder;
 import io.argosy.broker.leader.consume.BatchLocator;
 import io.argosy.broker.leader.consume.ConsumerRecorder;
 import io.argosy.broker.leader.consume.Consuming;
@@ -17,6 +23,8 @@ import io.argosy.broker.leader.core.WorkingMemory;
 import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.publish.OtherPlaces;
 import io.argosy.broker.leader.publish.PublishCompact;
+import io.argosy.broker.leader.publish.SendMessage;
+import io.argosy.broker.leader.publish.SendTogether;
 import io.argosy.broker.leader.publish.TopicDoor;
 import io.argosy.broker.leader.remoting.EnsureTopic;
 import io.argosy.broker.leader.remoting.Letters;
@@ -34,7 +42,9 @@ import io.argosy.broker.leader.share.SharedQueues;
 import io.argosy.broker.leader.timer.AskedTransactions;
 import io.argosy.broker.leader.timer.Delays;
 import io.argosy.broker.leader.timer.DueMessages;
+import io.argosy.broker.leader.timer.EndTransactions;
 import io.argosy.broker.leader.timer.OrphanChecks;
+import io.argosy.broker.leader.timer.RecallMessage;
 import io.argosy.broker.leader.timer.TransactionEnds;
 import io.argosy.broker.leader.upgrade.EarlierUse;
 import io.argosy.broker.leader.upgrade.LevelHold;
@@ -115,10 +125,13 @@ public final class Leading {
     private final Upgrade upgrade;
     private final TransactionEnds transactionEnds;
     private final TopicDoor topicDoor;
-    private final PublishCompact publishCompact;
+    private final Publisher publisher;
+    private final BatchPublisher batchPublisher;
+    private final AtomicPublisher atomicPublisher;
+    private final DelayedMessages delayedMessages;
+    private final Transactions transactions;
     private final GroupExpiry groupExpiry;
     private final DeletionsDue deletionsDue;
-    private final Delays delays;
     private final SharedQueues sharedQueues;
     private final QueueLocks queueLocks;
     private final EnsureTopic ensureTopic;
@@ -236,8 +249,12 @@ public final class Leading {
                 clock);
         transactionEnds =
                 new TransactionEnds(parts.group, proposals, state.waiting(), bodies, clock, parts.loops.workers());
-        delays = new Delays(parts.group, state.features(), state.waiting(), parts.clockIsCompared);
-        publishCompact = new PublishCompact(proposals, topicDoor, state.features(), delays, clock);
+        Delays delays = new Delays(parts.group, state.features(), state.waiting(), parts.clockIsCompared);
+        publisher = new SendMessage(proposals, topicDoor, delays, clock);
+        batchPublisher = new PublishCompact(proposals, topicDoor, state.features(), delays, clock);
+        atomicPublisher = new SendTogether(proposals, topicDoor, state.features(), consuming.inputs(), clock);
+        delayedMessages = new RecallMessage(proposals, uses, delays, clock);
+        transactions = new EndTransactions(transactionEnds, uses);
         SharedQueues.Groups groups = new SharedQueues.Groups(
                 state.progress()::groups, () -> state.features().isOn(Feature.KNOWN_SHARERS), consuming::withGroup);
         sharedQueues = new SharedQueues(state.topics(), groups, uses, leadership, parts.timers);
@@ -256,7 +273,8 @@ public final class Leading {
      *
      * @param questions gets what knows the questions to producers
      */
-    public AskedTransactions begin(Consumer<QuestionSource> questions, Lifecycle lifecycle) {
+    public AskedTransactions begin(
+            Consumer<QuestionSource> questions, StatusCheckEncoder checkEncoder, Lifecycle lifecycle) {
         DueMessages due = lifecycle.add(
                 "delayed messages",
                 new DueMessages(
@@ -279,6 +297,7 @@ public final class Leading {
                         bodies,
                         parts.state.topics(),
                         new DeliveryEncoder(parts.group),
+                        checkEncoder,
                         parts.memory.of(WorkingMemory.Use.PRODUCER_QUESTIONS),
                         parts.clock,
                         parts.loops.timer("transaction-checks")));
@@ -305,12 +324,24 @@ public final class Leading {
         return dueMessages.orElseThrow().deliverWhatIsDue(time);
     }
 
-    public TopicDoor topicDoor() {
-        return topicDoor;
+    public Publisher publisher() {
+        return publisher;
     }
 
-    public Delays delays() {
-        return delays;
+    public BatchPublisher batchPublisher() {
+        return batchPublisher;
+    }
+
+    public AtomicPublisher atomicPublisher() {
+        return atomicPublisher;
+    }
+
+    public DelayedMessages delayedMessages() {
+        return delayedMessages;
+    }
+
+    public Transactions transactions() {
+        return transactions;
     }
 
     public MessageLog log() {
@@ -434,9 +465,5 @@ public final class Leading {
 
     public TransactionEnds transactionEnds() {
         return transactionEnds;
-    }
-
-    public PublishCompact publishCompact() {
-        return publishCompact;
     }
 }

@@ -69,7 +69,13 @@ public final class AttributeRules {
     private AttributeRules() {}
 
     /** The rule that is broken. */
-    public record Broken(Code code, String reason) {}
+    public record Broken(Code code, String reason) {
+
+        /** Returns the name of the code, for callers that do not depend on RocketMQ's types. */
+        public String codeName() {
+            return code.name();
+        }
+    }
 
     public static Optional<Broken> tag(String tag) {
         if (tag.isBlank()) {

@@ -158,6 +158,11 @@ public final class RouteEncoder {
                 Code.TOPIC_NOT_FOUND, "CODE: 17  DESC: No topic route info in name server for the topic: " + topic);
     }
 
+    /** Returns the message of {@link #topicNotFound}, which clients recognize by its text. */
+    public static String topicNotFoundText(String topic) {
+        return topicNotFound(topic).getMessage();
+    }
+
     /**
      * Without those in a group that is dead, as long as there are others. Messages in order keep their
      * place: clients choose it by the number of queues, and a message must not overtake those that wait for the group.

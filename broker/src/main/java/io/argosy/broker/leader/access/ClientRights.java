@@ -6,7 +6,6 @@ import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
 import io.argosy.broker.state.command.ReplaceSettings;
 import io.argosy.broker.state.settings.SharedSettings;
 import io.argosy.proto.v1.ClusterSettings;
@@ -14,8 +13,6 @@ import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.OlderSecret;
 import io.argosy.proto.v1.User;
-import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.Status;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.remoting.ClassicAudit;
 import io.argosy.server.remoting.ClassicKeys;
@@ -29,7 +26,6 @@ import io.argosy.wire.access.Right.Resource;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.ClientHeaders;
-import io.argosy.wire.protocol.Statuses;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -166,10 +162,8 @@ public final class ClientRights implements Access, ClassicKeys {
     }
 
     /** Asks whose key it is only if that can matter. */
-    private Optional<Status> keptOut(ClientHeaders headers, Function<ClientHeaders, Identity> identity) {
-        return openToEverybody || !headers.elsewhere()
-                ? Optional.empty()
-                : keptOut(identity.apply(headers)).map(refusal -> ErrorStatuses.of(refusal));
+    private Optional<BrokerError> keptOut(ClientHeaders headers, Function<ClientHeaders, Identity> identity) {
+        return openToEverybody || !headers.elsewhere() ? Optional.empty() : keptOut(identity.apply(headers));
     }
 
     @Override
@@ -300,9 +294,9 @@ public final class ClientRights implements Access, ClassicKeys {
      * @param address of its connection
      * @return why it may not, for the client
      */
-    public Optional<Status> problem(ClientHeaders headers, String address, Claim claim) {
+    public Optional<BrokerError> problem(ClientHeaders headers, String address, Claim claim) {
         AccessTable now = table;
-        Optional<Status> keptOut = keptOut(headers, this::identify);
+        Optional<BrokerError> keptOut = keptOut(headers, this::identify);
         if (keptOut.isPresent() || now.isOff()) {
             return keptOut;
         }
@@ -321,8 +315,7 @@ public final class ClientRights implements Access, ClassicKeys {
         if (lacks.isEmpty() && (now.isLogOnly() || caller.identity().isKnown())) {
             return Optional.empty();
         }
-        BrokerError refusal = refusal(caller, lacks);
-        return Optional.of(ErrorStatuses.of(refusal));
+        return Optional.of(refusal(caller, lacks));
     }
 
     /**
@@ -332,9 +325,9 @@ public final class ClientRights implements Access, ClassicKeys {
      * @param address of its connection
      * @return why it may not, for the client
      */
-    public Optional<Status> routeProblem(ClientHeaders headers, String address, String topic) {
+    public Optional<BrokerError> routeProblem(ClientHeaders headers, String address, String topic) {
         AccessTable now = table;
-        Optional<Status> keptOut = keptOut(headers, this::identifyRelayed);
+        Optional<BrokerError> keptOut = keptOut(headers, this::identifyRelayed);
         if (keptOut.isPresent() || now.isOff() || now.isLogOnly()) {
             return keptOut;
         }
@@ -347,14 +340,13 @@ public final class ClientRights implements Access, ClassicKeys {
         Right read = Right.to(Action.SUBSCRIBE, Resource.TOPIC, topic);
         if (!now.isActive(user) || ResourceNames.isDeadLetters(topic)) {
             missing.add(caller, read);
-            BrokerError refusal = refusal(caller, List.of(read));
-            return Optional.of(ErrorStatuses.of(refusal));
+            return Optional.of(refusal(caller, List.of(read)));
         }
         missing.addRoute(caller, read);
         Right write = Right.to(Action.PUBLISH, Resource.TOPIC, topic);
         String grant = "'argosy acl grant " + user + " ";
-        return Optional.of(Statuses.of(
-                Code.FORBIDDEN,
+        return Optional.of(new BrokerError(
+                ErrorCode.FORBIDDEN,
                 "user '" + user + "' has no permission on " + read.resourceText() + "; an operator grants it with "
                         + grant + write.inCommand() + "' to send, or with " + grant + read.inCommand()
                         + "' to receive"));

@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.consume;
 
+import io.argosy.broker.api.AtomicPublisher.ConsumedMessage;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.ErrorCode;
@@ -10,7 +11,6 @@ import io.argosy.broker.leader.leases.ReceiptHandle;
 import io.argosy.broker.leader.publish.Inputs;
 import io.argosy.broker.state.command.Release;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v1.SettledMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -35,16 +35,16 @@ record InputClaims(Consuming consuming) implements Inputs {
     private record Held(Place place, ReceiptHandle handle) {}
 
     @Override
-    public void claim(List<SettledMessage> inputs, CallContext context, Consumer<Claim> answer) {
+    public void claim(List<ConsumedMessage> inputs, CallContext context, Consumer<Claim> answer) {
         Map<Place, List<ReceiptHandle>> byPlace = new LinkedHashMap<>();
         try {
             Requests.clientId(context);
-            for (SettledMessage input : inputs) {
+            for (ConsumedMessage input : inputs) {
                 Place place = new Place(
-                        consuming.parts().uses().group(context, input.getGroup()),
-                        consuming.parts().uses().get(context, Use.SETTLE, input.getTopic()));
+                        consuming.parts().uses().group(context, input.group()),
+                        consuming.parts().uses().get(context, Use.SETTLE, input.topic()));
                 byPlace.computeIfAbsent(place, each -> new ArrayList<>())
-                        .add(ReceiptHandle.decode(input.getReceiptHandle(), consuming.brokerGroup())
+                        .add(ReceiptHandle.decode(input.receiptHandle(), consuming.brokerGroup())
                                 .orElseThrow(() -> new BrokerError(
                                         ErrorCode.INVALID_RECEIPT_HANDLE,
                                         "a message to acknowledge has no receipt handle issued by this cluster")));

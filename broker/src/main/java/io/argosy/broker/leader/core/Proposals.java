@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.core;
 
 import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.state.command.Command;
 import io.argosy.raft.Entry;
@@ -70,6 +71,15 @@ public final class Proposals {
 
         default boolean isLater() {
             return this instanceof Later;
+        }
+
+        /** Ends a request with this outcome. */
+        default void complete(Completion<R> completion) {
+            if (this instanceof Done<R> done) {
+                completion.complete(done.result);
+            } else {
+                end(completion);
+            }
         }
 
         /**

@@ -5,7 +5,6 @@ import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.broker.state.topic.Topics;
-import io.argosy.proto.v2.Status;
 import io.argosy.wire.access.Identity;
 import io.argosy.wire.access.Right.Action;
 import io.argosy.wire.access.Right.Resource;
@@ -100,8 +99,7 @@ public final class TopicUse {
 
     /** There is no such topic, or no more. */
     public static BrokerError missing(String name) {
-        Status status = RouteEncoder.topicNotFound(name);
-        return new BrokerError(ErrorCode.TOPIC_NOT_FOUND, status.getMessage());
+        return new BrokerError(ErrorCode.TOPIC_NOT_FOUND, RouteEncoder.topicNotFoundText(name));
     }
 
     private static void requireOpen(TopicView topic, Use use) {

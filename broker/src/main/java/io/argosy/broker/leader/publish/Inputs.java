@@ -1,9 +1,9 @@
 package io.argosy.broker.leader.publish;
 
+import io.argosy.broker.api.AtomicPublisher.ConsumedMessage;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.state.command.Release;
-import io.argosy.proto.v1.SettledMessage;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 public interface Inputs {
 
     /** Reserves them for this call, and records that in the log. The answer comes on any thread. */
-    void claim(List<SettledMessage> inputs, CallContext context, Consumer<Claim> answer);
+    void claim(List<ConsumedMessage> inputs, CallContext context, Consumer<Claim> answer);
 
     /** What became of it. */
     sealed interface Claim {

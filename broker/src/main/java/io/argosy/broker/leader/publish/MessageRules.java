@@ -125,7 +125,7 @@ final class MessageRules {
     }
 
     private static BrokerError refusal(AttributeRules.Broken broken) {
-        return new BrokerError(ErrorCode.valueOf(broken.code().name()), broken.reason());
+        return new BrokerError(ErrorCode.valueOf(broken.codeName()), broken.reason());
     }
 
     private static Optional<BrokerError> messageGroup(MessageScan message) {

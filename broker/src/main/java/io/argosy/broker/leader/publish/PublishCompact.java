@@ -1,7 +1,9 @@
 package io.argosy.broker.leader.publish;
 
+import io.argosy.broker.api.BatchPublisher;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.leader.core.Proposals.Outcome;
@@ -27,15 +29,14 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Compact batches at the leader: checks one as a whole, sets what only a leader knows, proposes the bytes as they came.
- * All of a batch is stored, or nothing. Any thread.
+ * Publishes compact batches at the leader: validates each batch, stamps it with the time and the topic ID, and proposes
+ * its bytes without re-encoding them. Thread-safe.
  */
-public final class PublishCompact {
+public final class PublishCompact implements BatchPublisher {
 
     /** The size limit of a batch with message groups: pull consumers get all of it at once, as single messages. */
     private static final int EXPANDED_BYTES_MAX = 8 << 20;
@@ -74,20 +75,14 @@ public final class PublishCompact {
         this.clock = clock;
     }
 
-    /**
-     * Takes a batch, which may be sent again if its outcome is unknown.
-     *
-     * @param bytes hold the batch from a position on; must not change any more, and are not read by other code yet
-     * @param listener called once: at once, or on the applier thread; with the queue offset of the first message, or
-     *     its ticket if it waits
-     */
-    public void publish(
-            Caller caller, String topic, byte[] bytes, int batchAt, int batchBytes, Consumer<Outcome<Long>> listener) {
+    /** Publishes a batch in a log entry of its own. */
+    private void publish(
+            Caller caller, String topic, byte[] bytes, int batchAt, int batchBytes, Completion<Long> completion) {
         ByteBuffer payload = ByteBuffer.wrap(bytes, batchAt, batchBytes).slice();
         Optional<BrokerError> broken =
                 broken(payload, () -> topics.rejection(caller, topic)).or(() -> tooNew(CompactBatch.of(payload)));
         if (broken.isPresent()) {
-            listener.accept(new Outcome.Refused<>(broken.get()));
+            completion.reject(broken.get());
             return;
         }
         boolean hasGroups = CompactBatch.of(payload).hasGroups();
@@ -98,16 +93,16 @@ public final class PublishCompact {
                         .filter(refusal -> !hasGroups)
                         .or(() -> mayNotWait(CompactBatch.of(payload)))
                         .ifPresentOrElse(
-                                refusal -> listener.accept(new Outcome.Refused<>(refusal)),
-                                () -> propose(caller, open.result(), bytes, batchAt, payload, listener));
+                                completion::reject,
+                                () -> propose(caller, open.result(), bytes, batchAt, payload, completion));
             } else {
-                listener.accept(found.undone());
+                found.end(completion);
             }
         });
     }
 
-    /** Starts publishing the batches of one request, which all belong to one topic. */
-    public Request request(Caller caller, String topic, int batchCount) {
+    @Override
+    public Writer begin(Caller caller, String topic, int batchCount) {
         boolean shares = batchCount >= MULTI_BATCHES_MIN && features.isOn(Feature.MULTI_QUEUE_ENTRIES);
         return new Request(
                 caller,
@@ -119,7 +114,7 @@ public final class PublishCompact {
      * Proposes batches in the order of their request. Consecutive small batches share a log entry, but each is checked
      * and answered separately. Not thread-safe.
      */
-    public final class Request {
+    private final class Request implements Writer {
 
         private final Caller caller;
         private final String topic;
@@ -128,7 +123,7 @@ public final class PublishCompact {
 
         private final long timestampMillis = clock.millis();
         private List<CompactBatch> batches = new ArrayList<>();
-        private List<Consumer<Outcome<Long>>> listeners = new ArrayList<>();
+        private List<Completion<Long>> completions = new ArrayList<>();
         private int sizeBytes;
 
         private Request(Caller caller, String topic, Optional<TopicView> sharedTopic) {
@@ -137,21 +132,21 @@ public final class PublishCompact {
             this.sharedTopic = sharedTopic;
         }
 
-        /** As {@link PublishCompact#publish}, except that the batch may be held back until {@link #flush}. */
-        public void publish(byte[] bytes, int batchAt, int batchBytes, Consumer<Outcome<Long>> listener) {
+        @Override
+        public void publish(byte[] bytes, int batchAt, int batchBytes, Completion<Long> completion) {
             int partBytes = Math.max(batchBytes, CompactBatch.claimedBodiesBytes(bytes, batchAt, batchBytes));
             if (sharedTopic.isEmpty()
                     || partBytes > PART_BYTES_MAX
                     || !CompactBatch.claimsVersion1(bytes, batchAt, batchBytes)) {
                 flush();
-                PublishCompact.this.publish(caller, topic, bytes, batchAt, batchBytes, listener);
+                PublishCompact.this.publish(caller, topic, bytes, batchAt, batchBytes, completion);
                 return;
             }
             ByteBuffer payload = ByteBuffer.wrap(bytes, batchAt, batchBytes).slice();
             // The caller's permission was checked for the whole request.
             Optional<BrokerError> broken = broken(payload, Optional::empty);
             if (broken.isPresent()) {
-                listener.accept(new Outcome.Refused<>(broken.get()));
+                completion.reject(broken.get());
                 return;
             }
             if (sizeBytes + partBytes > MULTI_BYTES_MAX) {
@@ -160,27 +155,27 @@ public final class PublishCompact {
             CompactBatch.stamp(
                     bytes, batchAt, timestampMillis, sharedTopic.get().topicId());
             batches.add(CompactBatch.of(payload));
-            listeners.add(listener);
+            completions.add(completion);
             sizeBytes += partBytes;
         }
 
-        /** Proposes the batches that were held back. Must be called after the last batch. */
+        @Override
         public void flush() {
             if (batches.isEmpty()) {
                 return;
             }
             TopicView view = sharedTopic.orElseThrow();
             PublishMulti command = new PublishMulti(timestampMillis, batches);
-            List<Consumer<Outcome<Long>>> waiting = listeners;
+            List<Completion<Long>> waiting = completions;
             batches = new ArrayList<>(waiting.size());
-            listeners = new ArrayList<>(waiting.size());
+            completions = new ArrayList<>(waiting.size());
             sizeBytes = 0;
             proposals.propose(command, MultiOutcome.class, outcome -> {
                 for (int i = 0; i < waiting.size(); i++) {
                     Outcome<Long> result = outcome instanceof Outcome.Done<MultiOutcome> done
                             ? stored(view, done.result().batches().get(i))
                             : outcome.undone();
-                    waiting.get(i).accept(result);
+                    result.complete(waiting.get(i));
                 }
             });
         }
@@ -296,7 +291,7 @@ public final class PublishCompact {
             byte[] bytes,
             int batchAt,
             ByteBuffer payload,
-            Consumer<Outcome<Long>> listener) {
+            Completion<Long> completion) {
         CompactBatch.stamp(bytes, batchAt, clock.millis(), topic.topicId());
         CompactBatch batch = CompactBatch.of(payload);
         proposals.propose(
@@ -309,7 +304,7 @@ public final class PublishCompact {
                                 .encode()
                         : payload,
                 PublishOutcome.class,
-                outcome -> listener.accept(outcome.then(stored -> stored(topic, stored))));
+                outcome -> outcome.then(stored -> stored(topic, stored)).complete(completion));
     }
 
     /** A producer has one batch under way to a queue: it waits for this answer only if another one has its number. */

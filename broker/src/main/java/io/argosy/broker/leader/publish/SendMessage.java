@@ -1,10 +1,10 @@
 package io.argosy.broker.leader.publish;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedInputStream;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.Publisher;
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.leader.core.Proposals.Outcome;
 import io.argosy.broker.leader.core.TopicUse;
@@ -13,8 +13,6 @@ import io.argosy.broker.leader.publish.SharedEntries.Share;
 import io.argosy.broker.leader.publish.SharedEntries.Way;
 import io.argosy.broker.leader.timer.Delays;
 import io.argosy.broker.leader.timer.RecallHandle;
-import io.argosy.broker.protocol.rocketmq.LeaderCall;
-import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.command.Until;
@@ -27,42 +25,25 @@ import io.argosy.server.listener.ClientPort;
 import io.argosy.server.remoting.TopicNumbers;
 import io.argosy.wire.batch.GroupQueues;
 import io.argosy.wire.name.Namespaces;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * SendMessage at the leader: scan, check, choose the queue, propose, answer once applied. The messages of a request
- * that go to one queue are in one entry, so they are stored together or not at all; other requests of the client may
- * share it ({@link SharedEntries}). A request may always be repeated: messages that were stored before are answered
- * with the offsets they got then.
+ * Publishes individual messages at the leader: validates them, chooses their queues, proposes them, and completes the
+ * request once they are applied. The messages of a request that go to the same queue are in one log entry, so they are
+ * stored together or not at all. Other requests of the client may share that entry ({@link SharedEntries}).
  */
-public final class SendMessage implements LeaderCall {
+public final class SendMessage implements Publisher {
 
     /** Entries stay well below {@link Entry#PAYLOAD_BYTES_MAX}; one message of the largest size fits. */
     private static final int ENTRY_MESSAGE_BYTES_MAX = 6 << 20;
 
-    /** Of x-mq-language; producers of these send each message to a queue of their choice. */
-    private static final Set<String> LANGUAGES_THAT_CHOOSE = Set.of("JAVA", "CPP", "DOTNET", "RUST");
-
-    private static final int MESSAGES_FIELD = 1;
-
-    /**
-     * Of requests that the door for classic clients makes: tells one from another with the same message ids (8 bytes).
-     */
-    private static final int SENDER_TAG = 1000 << 3 | 1;
-
-    private static final int LENGTH_DELIMITED = 2;
-
     /** Clients that get no better hint wait this long; official ones have their own backoff. */
     private static final String RETRY_AFTER = "; retry-after=1000ms";
-
-    private static final String NOT_PROTOBUF = "the request is truncated or is not valid protobuf";
 
     private final SharedEntries entries;
     private final TopicDoor topics;
@@ -78,22 +59,21 @@ public final class SendMessage implements LeaderCall {
     }
 
     @Override
-    public void handle(CallContext context, ByteString request, ResponseSink sink) {
-        new Sending(context, request, sink).start();
+    public void send(CallContext context, SendRequest request, Completion<SendResult> completion) {
+        new Sending(context, request, completion).start();
     }
 
     /** One request on its way. Written by one thread at a time: the counter of open entries hands it over. */
     private final class Sending {
 
         private final CallContext context;
-        private final ByteString request;
-        private final ByteBuffer bytes;
-        private final ResponseSink sink;
+        private final SendRequest request;
+        private final Completion<SendResult> completion;
         private final List<SentMessage> messages = new ArrayList<>(1);
         private String topicName = "";
 
         /** 0 if the client itself is known by its id. */
-        private long sender;
+        private final long sender;
 
         /** What the client is told, so that it can send compact batches: see {@link GroupQueues}. 0 for nothing. */
         private int groupQueues;
@@ -102,17 +82,17 @@ public final class SendMessage implements LeaderCall {
         private volatile boolean notLeader;
         private volatile boolean unknown;
 
-        Sending(CallContext context, ByteString request, ResponseSink sink) {
+        Sending(CallContext context, SendRequest request, Completion<SendResult> completion) {
             this.context = context;
             this.request = request;
-            this.bytes = request.asReadOnlyByteBuffer();
-            this.sink = sink;
+            this.sender = request.senderId();
+            this.completion = completion;
         }
 
         void start() {
-            Optional<BrokerError> refusal = readEnvelope().or(this::readRequest);
+            Optional<BrokerError> refusal = readRequest();
             if (refusal.isPresent()) {
-                sink.reject(refusal.get());
+                completion.reject(refusal.get());
             } else if (allRefused()) {
                 answer();
             } else {
@@ -122,62 +102,28 @@ public final class SendMessage implements LeaderCall {
 
         // ---- reading ----
 
-        /** Reads the sender, which follows the messages, and counts the messages before any object is created for them. */
-        private Optional<BrokerError> readEnvelope() {
-            int count = 0;
-            try {
-                CodedInputStream in = request.newCodedInput();
-                for (int tag = in.readTag(); tag != 0 && count <= ClientPort.MESSAGES_MAX; tag = in.readTag()) {
-                    if (tag == SENDER_TAG) {
-                        sender = in.readRawLittleEndian64();
-                    } else {
-                        count += tag >>> 3 == MESSAGES_FIELD ? 1 : 0;
-                        in.skipField(tag);
-                    }
-                }
-            } catch (IOException e) {
-                return corrupted(NOT_PROTOBUF);
-            }
-            return count > ClientPort.MESSAGES_MAX
-                    ? Optional.of(new BrokerError(
-                            ErrorCode.PAYLOAD_TOO_LARGE,
-                            "the request has more than " + ClientPort.MESSAGES_MAX + " messages; send smaller batches"))
-                    : Optional.empty();
-        }
-
-        /** Finds and checks the messages; what concerns one message alone is noted with it. */
+        /** Scans the messages. Returns an error of the whole request; an error of one message is kept with it. */
         private Optional<BrokerError> readRequest() {
+            if (request.messages().size() > ClientPort.MESSAGES_MAX) {
+                return Optional.of(new BrokerError(
+                        ErrorCode.PAYLOAD_TOO_LARGE,
+                        "the request has more than " + ClientPort.MESSAGES_MAX + " messages; send smaller batches"));
+            }
             MessageScan scan = new MessageScan();
-            int start = bytes.position();
             int topicPosition = 0;
             int topicLength = 0;
-            try {
-                CodedInputStream in = request.newCodedInput();
-                for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-                    if (tag >>> 3 != MESSAGES_FIELD) {
-                        in.skipField(tag);
-                        continue;
-                    }
-                    if ((tag & 7) != LENGTH_DELIMITED) {
-                        return corrupted("the field messages has wire type " + (tag & 7));
-                    }
-                    int length = in.readRawVarint32();
-                    int position = start + in.getTotalBytesRead();
-                    in.skipRawBytes(length);
-                    if (!scan.scan(bytes, position, length)) {
-                        return corrupted("message " + messages.size() + ": " + scan.problem());
-                    }
-                    if (messages.isEmpty()) {
-                        topicPosition = scan.topicPosition();
-                        topicLength = scan.topicLength();
-                        topicName = Namespaces.join(context.namespace(), scan.topic());
-                    } else if (!scan.topicEquals(bytes, topicPosition, topicLength)) {
-                        return corrupted("messages of one request must have the same topic");
-                    }
-                    messages.add(new SentMessage(scan, messages.size(), topicName, sender != 0));
+            for (ByteBuffer message : request.messages()) {
+                if (!scan.scan(message)) {
+                    return corrupted("message " + messages.size() + ": " + scan.problem());
                 }
-            } catch (IOException e) {
-                return corrupted(NOT_PROTOBUF);
+                if (messages.isEmpty()) {
+                    topicPosition = scan.topicPosition();
+                    topicLength = scan.topicLength();
+                    topicName = Namespaces.join(context.namespace(), scan.topic());
+                } else if (!scan.topicEquals(messages.get(0).bytes, topicPosition, topicLength)) {
+                    return corrupted("messages of one request must have the same topic");
+                }
+                messages.add(new SentMessage(scan, messages.size(), topicName, sender != 0));
             }
             return messages.isEmpty() ? corrupted("the request has no message") : Optional.empty();
         }
@@ -260,13 +206,8 @@ public final class SendMessage implements LeaderCall {
             return delays.knowsUsers() ? context.client() : context.clientId();
         }
 
-        /**
-         * The client's choice if it made a usable one. On the wire queue 0 looks like no choice, so it must be known
-         * which clients always choose. Node.js clients always say 0 because of a mistake of theirs: they do not choose.
-         */
+        /** Uses the producer's choice if it made a valid one. */
         private void chooseQueues(TopicView topic) {
-            boolean alwaysChooses = sender != 0 || LANGUAGES_THAT_CHOOSE.contains(context.language());
-            boolean neverChooses = context.userAgent().startsWith("grpc-node-js");
             int fallback = -1;
             for (SentMessage message : messages) {
                 if (message.isOrdered()) {
@@ -275,7 +216,11 @@ public final class SendMessage implements LeaderCall {
                     continue;
                 }
                 int wanted = message.queueId == MessageScan.ABSENT ? 0 : message.queueId;
-                boolean chosen = !neverChooses && (alwaysChooses || wanted != 0);
+                boolean chosen = switch (request.queueSelection()) {
+                    case PRODUCER -> true;
+                    case PRODUCER_UNLESS_ZERO -> wanted != 0;
+                    case BROKER -> false;
+                };
                 if (chosen && topic.hasQueue(wanted)) {
                     message.queueId = wanted;
                     continue;
@@ -387,17 +332,20 @@ public final class SendMessage implements LeaderCall {
                 return;
             }
             if (unknown) {
-                sink.outcomeUnknown();
+                completion.outcomeUnknown();
             } else if (notLeader) {
-                sink.notLeader();
+                completion.notLeader();
             } else {
                 answer();
             }
         }
 
         private void answer() {
-            sink.next(SendResponses.of(bytes, messages, sender != 0, groupQueues));
-            sink.complete();
+            List<MessageResult> results = new ArrayList<>(messages.size());
+            for (SentMessage message : messages) {
+                results.add(message.result());
+            }
+            completion.complete(new SendResult(results, groupQueues));
         }
     }
 

@@ -1,13 +1,12 @@
 package io.argosy.broker.leader.publish;
 
-import com.google.protobuf.ByteString;
+import io.argosy.broker.api.AtomicPublisher;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.leader.core.Proposals.Outcome;
-import io.argosy.broker.protocol.rocketmq.LeaderCall;
-import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.Release;
@@ -17,12 +16,7 @@ import io.argosy.broker.state.message.MessageScan;
 import io.argosy.broker.state.queue.PublishApplier.Slot;
 import io.argosy.broker.state.release.ReleaseApplier.Placed;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v1.SendTogetherRequest;
-import io.argosy.proto.v1.SendTogetherResponse;
-import io.argosy.proto.v1.StoredPlace;
 import io.argosy.wire.name.Namespaces;
-import io.argosy.wire.protocol.Statuses;
-import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -36,10 +30,10 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * SendTogether at the leader: messages for several topics, and acknowledgements of what they were made of, become one
- * entry. So either all of it happens, or nothing, also if the leader changes. May be repeated, like SendMessage.
+ * Performs atomic sends at the leader. The messages and the acknowledgements become one log entry, so either all of
+ * them take effect or none does, even if the leader changes.
  */
-public final class SendTogether implements LeaderCall.OfRequest<SendTogetherRequest> {
+public final class SendTogether implements AtomicPublisher {
 
     /** One entry takes them all. */
     private static final int BYTES_MAX = 6 << 20;
@@ -63,28 +57,23 @@ public final class SendTogether implements LeaderCall.OfRequest<SendTogetherRequ
     }
 
     @Override
-    public void handle(CallContext context, SendTogetherRequest request, ResponseSink sink) {
-        Sending sending = new Sending(request, context, sink);
-        sending.read().ifPresentOrElse(sink::reject, sending::findTopics);
-    }
-
-    private static void answer(ResponseSink sink, SendTogetherResponse.Builder response) {
-        sink.next(response.build().toByteString());
-        sink.complete();
+    public void send(CallContext context, AtomicSendRequest request, Completion<List<QueueOffset>> completion) {
+        Sending sending = new Sending(request, context, completion);
+        sending.read().ifPresentOrElse(completion::reject, sending::findTopics);
     }
 
     private final class Sending {
 
-        private final SendTogetherRequest request;
+        private final AtomicSendRequest request;
         private final CallContext context;
-        private final ResponseSink sink;
+        private final Completion<List<QueueOffset>> completion;
         private final List<SentMessage> messages = new ArrayList<>();
         private final Map<String, TopicView> topics = new HashMap<>();
 
-        Sending(SendTogetherRequest request, CallContext context, ResponseSink sink) {
+        Sending(AtomicSendRequest request, CallContext context, Completion<List<QueueOffset>> completion) {
             this.request = request;
             this.context = context;
-            this.sink = sink;
+            this.completion = completion;
         }
 
         Optional<BrokerError> read() {
@@ -92,23 +81,20 @@ public final class SendTogether implements LeaderCall.OfRequest<SendTogetherRequ
             if (lacking.isPresent()) {
                 return refusal(ErrorCode.UNSUPPORTED, lacking.get());
             }
-            int count = request.getMessagesCount();
+            int count = request.messages().size();
             if (count == 0 || count > PublishBatch.MESSAGES_MAX) {
                 return refusal(
                         ErrorCode.BAD_REQUEST,
                         count + " messages, but an atomic send must have 1 to " + PublishBatch.MESSAGES_MAX);
             }
-            if (request.getQueueIdsCount() != 0 && request.getQueueIdsCount() != count) {
-                return refusal(
-                        ErrorCode.BAD_REQUEST, request.getQueueIdsCount() + " queues for " + count + " messages");
+            if (!request.queueIds().isEmpty() && request.queueIds().size() != count) {
+                return refusal(ErrorCode.BAD_REQUEST, request.queueIds().size() + " queues for " + count + " messages");
             }
             MessageScan scan = new MessageScan();
             Set<String> ids = new HashSet<>();
             long bytes = 0;
             for (int i = 0; i < count; i++) {
-                ByteString encoded = request.getMessages(i).toByteString();
-                ByteBuffer view = encoded.asReadOnlyByteBuffer();
-                if (!scan.scan(view, view.position(), encoded.size())) {
+                if (!scan.scan(request.messages().get(i))) {
                     return refusal(ErrorCode.MESSAGE_CORRUPTED, "message " + i + ": " + scan.problem());
                 }
                 SentMessage message =
@@ -123,7 +109,8 @@ public final class SendTogether implements LeaderCall.OfRequest<SendTogetherRequ
                     return refusal(
                             ErrorCode.ILLEGAL_MESSAGE_ID, "message " + i + " has the same id as another message");
                 }
-                message.queueId = request.getQueueIdsCount() == 0 ? -1 : request.getQueueIds(i);
+                message.queueId =
+                        request.queueIds().isEmpty() ? -1 : request.queueIds().get(i);
                 bytes += message.length;
                 messages.add(message);
             }
@@ -149,7 +136,7 @@ public final class SendTogether implements LeaderCall.OfRequest<SendTogetherRequ
             Set<String> names = new HashSet<>();
             messages.forEach(message -> names.add(message.topicName));
             if (names.size() > TOPICS_MAX) {
-                sink.reject(
+                completion.reject(
                         ErrorCode.BAD_REQUEST,
                         names.size() + " topics, at most " + TOPICS_MAX + " are allowed in an atomic send");
                 return;
@@ -168,7 +155,7 @@ public final class SendTogether implements LeaderCall.OfRequest<SendTogetherRequ
                     topics.put(name, topic.result());
                     findNext(names);
                 } else {
-                    found.end(sink);
+                    found.end(completion);
                 }
             });
         }
@@ -180,7 +167,7 @@ public final class SendTogether implements LeaderCall.OfRequest<SendTogetherRequ
                         Optional.ofNullable(topics.get(message.topicName)).orElseThrow();
                 Optional<BrokerError> misplaced = MessageRules.misplaced(message.isOrdered(), topic);
                 if (misplaced.isPresent()) {
-                    sink.reject(misplaced.get());
+                    completion.reject(misplaced.get());
                     return;
                 }
                 message.topicId = topic.topicId();
@@ -193,17 +180,17 @@ public final class SendTogether implements LeaderCall.OfRequest<SendTogetherRequ
             messages.sort(Comparator.<SentMessage>comparingInt(message -> message.topicId)
                     .thenComparingInt(message -> message.queueId)
                     .thenComparingInt(message -> message.number));
-            if (request.getSettledCount() == 0) {
+            if (request.acknowledged().isEmpty()) {
                 propose(List.of(), () -> {});
                 return;
             }
-            inputs.claim(request.getSettledList(), context, claim -> {
+            inputs.claim(request.acknowledged(), context, claim -> {
                 if (claim instanceof Inputs.Claim.Held held) {
                     propose(held.leases(), held.settled());
                 } else if (claim instanceof Inputs.Claim.Refused refused) {
-                    sink.reject(refused.refusal());
+                    completion.reject(refused.refusal());
                 } else {
-                    sink.notLeader();
+                    completion.notLeader();
                 }
             });
         }
@@ -234,7 +221,7 @@ public final class SendTogether implements LeaderCall.OfRequest<SendTogetherRequ
                 if (outcome instanceof Outcome.Done<Placed> done) {
                     committed(done.result(), settled);
                 } else {
-                    outcome.end(sink);
+                    outcome.end(completion);
                 }
             });
         }
@@ -246,30 +233,26 @@ public final class SendTogether implements LeaderCall.OfRequest<SendTogetherRequ
                     stored(placed.slots());
                 }
                 case NO_CAUSE ->
-                    sink.reject(
+                    completion.reject(
                             ErrorCode.INVALID_RECEIPT_HANDLE,
                             "nothing was stored: a message to acknowledge is no longer held by this consumer; it will"
                                     + " be redelivered, or another consumer already has it");
                 case NO_SUCH_QUEUE ->
-                    sink.reject(ErrorCode.TOPIC_NOT_FOUND, "nothing was stored: a topic was deleted just now");
+                    completion.reject(ErrorCode.TOPIC_NOT_FOUND, "nothing was stored: a topic was deleted just now");
                 case SOME_STORED ->
-                    sink.reject(
+                    completion.reject(
                             ErrorCode.ILLEGAL_MESSAGE_ID,
                             "nothing was stored: some of the messages have ids that were used a moment ago");
             }
         }
 
         private void stored(List<Slot> slots) {
-            StoredPlace[] places = new StoredPlace[slots.size()];
+            QueueOffset[] places = new QueueOffset[slots.size()];
             for (int i = 0; i < places.length; i++) {
-                places[messages.get(i).number] = StoredPlace.newBuilder()
-                        .setQueueId(slots.get(i).queueId())
-                        .setOffset(slots.get(i).offset())
-                        .build();
+                places[messages.get(i).number] =
+                        new QueueOffset(slots.get(i).queueId(), slots.get(i).offset());
             }
-            answer(
-                    sink,
-                    SendTogetherResponse.newBuilder().setStatus(Statuses.OK).addAllPlaces(List.of(places)));
+            completion.complete(List.of(places));
         }
     }
 }

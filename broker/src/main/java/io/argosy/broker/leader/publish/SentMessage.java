@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.publish;
 
 import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Publisher.MessageResult;
 import io.argosy.broker.state.command.Until;
 import io.argosy.broker.state.message.MessageScan;
 import io.argosy.broker.state.message.SystemFields;
@@ -81,6 +82,11 @@ final class SentMessage {
 
     boolean isOrdered() {
         return groupHash != 0;
+    }
+
+    MessageResult result() {
+        return new MessageResult(
+                bytes.slice(idPosition, idLength), refusal, queueId, offset, topicNumber, transactionId, recallHandle);
     }
 
     String id() {

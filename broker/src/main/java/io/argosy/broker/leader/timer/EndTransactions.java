@@ -1,99 +1,109 @@
 package io.argosy.broker.leader.timer;
 
-import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.Transactions;
+import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.timer.TransactionEnds.Ended;
-import io.argosy.broker.protocol.rocketmq.LeaderCall;
-import io.argosy.broker.protocol.rocketmq.ResponseSink;
-import io.argosy.proto.v1.EndTransactionsRequest;
-import io.argosy.proto.v1.EndTransactionsResponse;
-import io.argosy.proto.v1.FailedEnd;
-import io.argosy.proto.v1.TicketRun;
-import io.argosy.proto.v2.Status;
-import io.argosy.wire.protocol.Statuses;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 
 /**
- * EndTransactions at the leader: as many EndTransaction calls. If one of them cannot be decided now, the client must
- * repeat the whole call, which changes nothing for the others. A half message that cannot be read may stay so for long:
- * its commit fails alone, unless the call has no others.
+ * Ends the transactions of a producer's request at the leader: checks the permissions, passes each transaction to
+ * {@link TransactionEnds} and collects the outcomes. A half message may stay unreadable for a long time, so its commit
+ * fails separately unless the request contains nothing else.
  */
-public record EndTransactions(EndTransaction single) implements LeaderCall.OfRequest<EndTransactionsRequest> {
+public record EndTransactions(TransactionEnds ends, TopicUse uses) implements Transactions {
 
     private static final int ENDS_MAX = 10_000;
 
     @Override
-    public void handle(CallContext context, EndTransactionsRequest asked, ResponseSink sink) {
-        boolean packed = asked.getRunsCount() > 0;
-        long count = asked.getEndsCount()
-                + asked.getRunsList().stream()
-                        .mapToLong(run -> Integer.toUnsignedLong(run.getCount()))
-                        .sum();
-        if (count == 0 || count > ENDS_MAX) {
-            sink.reject(
-                    ErrorCode.BAD_REQUEST, count + " transactions in one request; 1 to " + ENDS_MAX + " are allowed");
-            return;
+    public void end(Caller caller, EndRequest request, Completion<List<Optional<BrokerError>>> completion) {
+        List<TicketRange> ranges = request.ranges();
+        long count = request.ends().size();
+        for (TicketRange range : ranges) {
+            count += Integer.toUnsignedLong(range.count());
         }
-        if (packed && (asked.getEndsCount() > 0 || asked.getRunsList().stream().anyMatch(run -> run.getCount() == 0))) {
-            sink.reject(
+        if (count == 0 || count > ENDS_MAX) {
+            throw new BrokerError(
+                    ErrorCode.BAD_REQUEST, count + " transactions in one request; 1 to " + ENDS_MAX + " are allowed");
+        }
+        if (!ranges.isEmpty() && (!request.ends().isEmpty() || ranges.stream().anyMatch(range -> range.count() == 0))) {
+            throw new BrokerError(
                     ErrorCode.BAD_REQUEST,
                     "a request must contain either ends or runs, and each run must contain tickets");
-            return;
         }
-        // The counter hands the results over to the thread that brings the last one.
+        // The counter publishes the results to the thread that delivers the last one.
         Ended[] results = new Ended[(int) count];
         AtomicInteger open = new AtomicInteger(results.length);
-        ObjIntConsumer<Ended> told = (ended, number) -> {
+        ObjIntConsumer<Ended> collect = (ended, number) -> {
             results[number] = ended;
             if (open.decrementAndGet() == 0) {
-                answer(sink, Arrays.asList(results), packed);
+                complete(completion, Arrays.asList(results));
             }
         };
-        for (int i = 0; i < asked.getEndsCount(); i++) {
+        for (int i = 0; i < request.ends().size(); i++) {
             int number = i;
-            single.end(context, asked.getEnds(i), ended -> told.accept(ended, number));
+            endOne(caller, request.ends().get(i), ended -> collect.accept(ended, number));
         }
-        asked.getRunsList().stream()
-                .mapToInt(TicketRun::getTopicId)
-                .distinct()
-                .forEach(topicId -> single.uses().mayEnd(context, topicId));
+        ranges.forEach(range -> uses.mayEnd(caller, range.topicId()));
         int before = 0;
-        for (TicketRun run : asked.getRunsList()) {
+        for (TicketRange range : ranges) {
             int first = before;
-            single.ends().end(asked.getBrokerGroup(), run, (ended, number) -> told.accept(ended, first + number));
-            before += run.getCount();
+            ends.end(request.brokerGroup(), range, (ended, number) -> collect.accept(ended, first + number));
+            before += range.count();
         }
     }
 
-    private static void answer(ResponseSink sink, List<Ended> results, boolean packed) {
+    private void endOne(Caller caller, TransactionEnd end, Consumer<Ended> listener) {
+        if (end.resolution() == Resolution.UNKNOWN) {
+            listener.accept(Ended.DONE);
+            return;
+        }
+        Optional<RecallHandle> id = RecallHandle.decode(end.transactionId());
+        if (id.isEmpty()) {
+            listener.accept(Ended.UNKNOWN_TRANSACTION);
+            return;
+        }
+        uses.mayEnd(caller, id.get().topicId());
+        ends.end(id.get(), end.resolution() == Resolution.COMMIT, listener);
+    }
+
+    private static void complete(Completion<List<Optional<BrokerError>>> completion, List<Ended> results) {
         Set<Ended> kinds = EnumSet.copyOf(results);
         if (kinds.contains(Ended.NOT_LEADER)) {
-            sink.notLeader();
+            completion.notLeader();
         } else if (kinds.contains(Ended.OUTCOME_UNKNOWN)) {
-            sink.outcomeUnknown();
+            completion.outcomeUnknown();
         } else if (kinds.contains(Ended.BUSY)) {
-            sink.reject(ErrorCode.TOO_MANY_REQUESTS, "the log accepts no entries now");
+            completion.reject(error(Ended.BUSY).orElseThrow());
         } else if (kinds.equals(EnumSet.of(Ended.UNREADABLE))) {
-            Status status = EndTransaction.status(Ended.UNREADABLE);
-            sink.refuse(status.getCode(), status.getMessage());
+            completion.reject(error(Ended.UNREADABLE).orElseThrow());
         } else {
-            EndTransactionsResponse.Builder answer =
-                    EndTransactionsResponse.newBuilder().setStatus(Statuses.OK);
-            for (int i = 0; i < results.size(); i++) {
-                Ended ended = results.get(i);
-                if (!packed) {
-                    answer.addResults(EndTransaction.status(ended));
-                } else if (ended != Ended.DONE) {
-                    answer.addFailures(FailedEnd.newBuilder().setNumber(i).setStatus(EndTransaction.status(ended)));
-                }
-            }
-            sink.next(answer.build().toByteString());
-            sink.complete();
+            completion.complete(results.stream().map(EndTransactions::error).toList());
         }
+    }
+
+    private static Optional<BrokerError> error(Ended ended) {
+        return switch (ended) {
+            case DONE -> Optional.empty();
+            case OPPOSITE -> invalid("the transaction has already ended with the opposite outcome");
+            case UNKNOWN_TRANSACTION -> invalid("the transaction ended long ago, or never began");
+            case ELSEWHERE -> invalid("the transaction belongs to another broker group");
+            case UNREADABLE -> Optional.of(BrokerError.later("the leader cannot read the half message now; try again"));
+            case BUSY, NOT_LEADER, OUTCOME_UNKNOWN -> Optional.of(BrokerError.later("the log accepts no entries now"));
+        };
+    }
+
+    private static Optional<BrokerError> invalid(String reason) {
+        return Optional.of(new BrokerError(ErrorCode.INVALID_TRANSACTION_ID, reason));
     }
 }

@@ -1,6 +1,8 @@
 package io.argosy.broker.leader.timer;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.api.Transactions.StatusCheckEncoder;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.Leadership.View;
 import io.argosy.broker.leader.core.WorkingMemory;
@@ -17,9 +19,8 @@ import io.argosy.broker.state.topic.Topics;
 import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ProducerQuestion;
 import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.ReceiveMessageResponse;
-import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
-import io.argosy.proto.v2.TelemetryCommand;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -68,6 +69,7 @@ public final class OrphanChecks implements QuestionSource, AskedTransactions, Au
     private final WaitingBodies bodies;
     private final Topics topics;
     private final DeliveryEncoder encoder;
+    private final StatusCheckEncoder checkEncoder;
     private final InstantSource clock;
     private final Timer timer;
     private final OpenTransactions open;
@@ -81,6 +83,7 @@ public final class OrphanChecks implements QuestionSource, AskedTransactions, Au
             WaitingBodies bodies,
             Topics topics,
             DeliveryEncoder encoder,
+            StatusCheckEncoder checkEncoder,
             WorkingMemory.Account memory,
             InstantSource clock,
             Timer timer) {
@@ -89,6 +92,7 @@ public final class OrphanChecks implements QuestionSource, AskedTransactions, Au
         this.bodies = bodies;
         this.topics = topics;
         this.encoder = encoder;
+        this.checkEncoder = checkEncoder;
         this.clock = clock;
         this.timer = timer;
         this.open = new OpenTransactions(waiting, memory, clock);
@@ -216,29 +220,22 @@ public final class OrphanChecks implements QuestionSource, AskedTransactions, Au
         }
         try {
             // Clients look at it as at one that they receive.
-            Message message = ReceiveMessageResponse.parseFrom(encoder.response(
-                            half.bytes(),
-                            new DeliveryFacts(
-                                    "", half.queueId(), 0, half.dueMillis(), Optional.empty(), 1, Optional.empty())))
-                    .getMessage()
-                    .toBuilder()
+            DeliveryFacts facts =
+                    new DeliveryFacts("", half.queueId(), 0, half.dueMillis(), Optional.empty(), 1, Optional.empty());
+            Message message = Message.parseFrom(encoder.message(half.bytes(), facts)).toBuilder()
                     .putUserProperties(CHECK_TIMES, Integer.toString(checks(half) + 1))
                     .build();
             String id = message.getSystemProperties().getMessageId();
-            TelemetryCommand command = TelemetryCommand.newBuilder()
-                    .setRecoverOrphanedTransactionCommand(RecoverOrphanedTransactionCommand.newBuilder()
-                            .setMessage(message)
-                            .setTransactionId(
-                                    new RecallHandle(brokerGroup, half.topicId(), new Until.Commit(), half.ticket(), id)
-                                            .encode()))
-                    .build();
+            ByteBuffer command = checkEncoder.encode(
+                    message.toByteString().asReadOnlyByteBuffer(),
+                    new RecallHandle(brokerGroup, half.topicId(), new Until.Commit(), half.ticket(), id).encode());
             return Optional.of(ProducerQuestion.newBuilder()
                     .setNumber(half.ticket())
                     .setTopic(topic.get().name())
                     .setUser(half.user())
-                    .setCommand(command.toByteString())
+                    .setCommand(ByteString.copyFrom(command))
                     .build());
-        } catch (InvalidProtocolBufferException e) {
+        } catch (IOException e) {
             log.error(
                     "a half message cannot be read topic={} ticket={}",
                     topic.get().name(),

@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.timer;
 
+import io.argosy.broker.api.Transactions.TicketRange;
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ReleaseCompact;
@@ -9,7 +10,6 @@ import io.argosy.broker.state.pending.WaitingBodies;
 import io.argosy.broker.state.pending.WaitingMessage;
 import io.argosy.broker.state.pending.WaitingMessages;
 import io.argosy.broker.state.store.StoreClosedException;
-import io.argosy.proto.v1.TicketRun;
 import io.argosy.wire.batch.CompactBatch;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -120,17 +120,17 @@ public final class TransactionEnds {
      *
      * @param answer called once for each, with its number in the run
      */
-    void end(String ofGroup, TicketRun run, ObjIntConsumer<Ended> answer) {
+    void end(String ofGroup, TicketRange run, ObjIntConsumer<Ended> answer) {
         Runnable singly = () -> {
-            for (int i = 0; i < run.getCount(); i++) {
+            for (int i = 0; i < run.count(); i++) {
                 int number = i;
                 RecallHandle id =
-                        new RecallHandle(ofGroup, run.getTopicId(), new Until.Commit(), run.getFirstTicket() + i, "");
-                end(id, run.getCommit(), ended -> answer.accept(ended, number));
+                        new RecallHandle(ofGroup, run.topicId(), new Until.Commit(), run.firstTicket() + i, "");
+                end(id, run.commit(), ended -> answer.accept(ended, number));
             }
         };
         // One alone is better off in an entry that it shares with others.
-        if (run.getCommit() && run.getCount() > 1 && ofGroup.equals(brokerGroup)) {
+        if (run.commit() && run.count() > 1 && ofGroup.equals(brokerGroup)) {
             workers.execute(() -> commitWhole(run, answer, singly));
         } else {
             singly.run();
@@ -138,37 +138,37 @@ public final class TransactionEnds {
     }
 
     /** Only a short cut: unless it commits every one of them, each finds out for itself how it has ended. */
-    private void commitWhole(TicketRun run, ObjIntConsumer<Ended> answer, Runnable singly) {
+    private void commitWhole(TicketRange run, ObjIntConsumer<Ended> answer, Runnable singly) {
         Optional<CompactBatch> batch = wholeBatch(run);
         if (batch.isEmpty()) {
             singly.run();
             return;
         }
         proposals.propose(
-                new ReleaseCompact(clock.millis(), run.getFirstTicket(), batch.get()),
+                new ReleaseCompact(clock.millis(), run.firstTicket(), batch.get()),
                 Integer.class,
                 outcome -> workers.execute(() -> {
-                    if (outcome instanceof Proposals.Outcome.Done<Integer> waited && waited.result() < run.getCount()) {
+                    if (outcome instanceof Proposals.Outcome.Done<Integer> waited && waited.result() < run.count()) {
                         singly.run();
                         return;
                     }
                     Ended all = outcome.isDone() ? Ended.DONE : undone(outcome);
-                    IntStream.range(0, run.getCount()).forEach(number -> answer.accept(all, number));
+                    IntStream.range(0, run.count()).forEach(number -> answer.accept(all, number));
                 }));
     }
 
-    private Optional<CompactBatch> wholeBatch(TicketRun run) {
+    private Optional<CompactBatch> wholeBatch(TicketRange run) {
         try {
-            return waiting.find(run.getFirstTicket())
+            return waiting.find(run.firstTicket())
                     .filter(first -> first.state() == WaitingMessage.State.HALF
-                            && first.topicId() == run.getTopicId()
+                            && first.topicId() == run.topicId()
                             && first.isInLog()
                             && first.ticket() == WaitingMessage.ticket(first.logIndex(), 0))
                     .flatMap(first -> bodies.batch(first.logIndex()).compact())
-                    .filter(batch -> batch.count() == run.getCount());
+                    .filter(batch -> batch.count() == run.count());
         } catch (RuntimeException e) {
             // They may have been kept meanwhile. If not, each meets this again and answers for it.
-            log.debug("a batch cannot be released unchanged ticket={}", run.getFirstTicket(), e);
+            log.debug("a batch cannot be released unchanged ticket={}", run.firstTicket(), e);
             return Optional.empty();
         }
     }

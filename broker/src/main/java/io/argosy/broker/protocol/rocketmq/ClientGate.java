@@ -1,6 +1,5 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.leader.access.ClientRights;
 import io.argosy.broker.leader.quota.UserQuotas;
 import io.argosy.proto.v2.Status;
@@ -28,24 +27,21 @@ record ClientGate(ClientRights rights, UserQuotas quotas, NewClients newClients)
     @Override
     public Optional<Status> problem(ClientHeaders headers, ClientConnection connection, Claim claim) {
         return rights.problem(headers, connection.address(), claim)
-                .or(() -> newClients
-                        .problem(ClientKey.of(identify(headers), headers.clientId()), connection, headers.passedOn())
-                        .map(refusal -> ErrorStatuses.of(refusal)));
+                .or(() -> newClients.problem(
+                        ClientKey.of(identify(headers), headers.clientId()), connection, headers.passedOn()))
+                .map(ErrorStatuses::of);
     }
 
     @Override
     public Optional<Status> routeProblem(ClientHeaders headers, ClientConnection connection, String topic) {
-        return rights.routeProblem(headers, connection.address(), topic);
+        return rights.routeProblem(headers, connection.address(), topic).map(ErrorStatuses::of);
     }
 
     @Override
     public Optional<Status> connectionProblem(ClientHeaders headers, ClientConnection connection) {
         return quotas.of(() -> identify(headers))
                 .filter(quota -> !quota.admits(connection))
-                .map(quota -> {
-                    BrokerError refusal = quota.refuse(Quota.CONNECTIONS);
-                    return ErrorStatuses.of(refusal);
-                });
+                .map(quota -> ErrorStatuses.of(quota.refuse(Quota.CONNECTIONS)));
     }
 
     @Override

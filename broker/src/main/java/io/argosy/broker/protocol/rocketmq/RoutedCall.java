@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.Timers;
-import io.argosy.broker.leader.publish.UnknownOutcome;
 import io.argosy.broker.protocol.rocketmq.ClientCall.Messages;
 import io.argosy.broker.protocol.rocketmq.ClientCall.WithoutLeader;
 import io.argosy.proto.v2.Code;

@@ -1,8 +1,8 @@
 package io.argosy.broker.protocol.stream;
 
+import io.argosy.broker.api.BatchPublisher;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.Timers;
-import io.argosy.broker.leader.publish.PublishCompact;
 import io.argosy.broker.leader.quota.UserQuotas;
 import io.argosy.broker.protocol.rocketmq.StreamService;
 import io.argosy.proto.v1.BulkGrpc;
@@ -34,7 +34,7 @@ public final class BulkService implements StreamService {
     private static final int SLOWED_PARTS = 8;
 
     private final Fetching fetching;
-    private final PublishCompact publish;
+    private final BatchPublisher publish;
     private final Leadership leadership;
     private final Supplier<List<RouteSource.Replica>> replicas;
     private final Timers timers;
@@ -55,7 +55,7 @@ public final class BulkService implements StreamService {
      */
     public BulkService(
             Fetching fetching,
-            PublishCompact publish,
+            BatchPublisher publish,
             Leadership leadership,
             Supplier<List<RouteSource.Replica>> replicas,
             Timers timers,
@@ -130,7 +130,7 @@ public final class BulkService implements StreamService {
                 .orElse("");
     }
 
-    PublishCompact publish() {
+    BatchPublisher publish() {
         return publish;
     }
 

@@ -1,12 +1,13 @@
 package io.argosy.broker.protocol.stream;
 
+import io.argosy.broker.api.BatchPublisher;
 import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.leader.core.Leadership.View;
-import io.argosy.broker.leader.core.Proposals.Outcome;
 import io.argosy.broker.leader.core.Steps;
 import io.argosy.broker.leader.core.Timers;
-import io.argosy.broker.leader.publish.PublishCompact;
 import io.argosy.broker.leader.quota.Direction;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.leader.quota.UserQuota.UsedUp;
@@ -25,6 +26,7 @@ import io.grpc.Status;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -171,9 +173,8 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         }
         removeFirst();
         if (usedUp.isPresent()) {
-            Outcome<Long> refused =
-                    new Outcome.Refused<>(quota.refuse(usedUp.get().quota()));
-            return Optional.of(() -> answerAll(first, refused));
+            BrokerError error = quota.refuse(usedUp.get().quota());
+            return Optional.of(() -> endAll(first, batch -> batch.reject(error)));
         }
         quota.take(Direction.IN, messages(first.in), first.in.bytes().length, nowNanos);
         return Optional.of(() -> take(first, true));
@@ -233,16 +234,16 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
 
     private void take(Request request, boolean leading) {
         if (!leading) {
-            answerAll(request, new Outcome.NotLeader<>(Optional.empty()));
+            endAll(request, PendingRequest::notLeader);
             return;
         }
         Optional<BrokerError> rejection = chargeExpansion(request.in);
         if (rejection.isPresent()) {
-            answerAll(request, new Outcome.Refused<>(rejection.get()));
+            endAll(request, batch -> batch.reject(rejection.get()));
             return;
         }
         int count = request.in.batches().size();
-        PublishCompact.Request publishing = service.publish().request(caller, request.topic, count);
+        BatchPublisher.Writer publishing = service.publish().begin(caller, request.topic, count);
         for (int ordinal = 0; ordinal < count; ordinal++) {
             publish(request, ordinal, publishing);
         }
@@ -269,33 +270,24 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         return Optional.empty();
     }
 
-    private void answerAll(Request request, Outcome<Long> result) {
+    private void endAll(Request request, Consumer<PendingRequest> end) {
         for (int ordinal = 0; ordinal < request.in.batches().size(); ordinal++) {
-            answer(request, ordinal, result);
+            end.accept(new BatchCompletion(request, ordinal));
         }
     }
 
-    private void publish(Request request, int ordinal, PublishCompact.Request publishing) {
-        BatchIn in = request.in;
-        Place batch = in.batches().get(ordinal);
-        long by = CompactBatch.claimedProducer(in.bytes(), batch.at(), batch.sizeBytes());
+    private void publish(Request request, int ordinal, BatchPublisher.Writer publishing) {
+        BatchCompletion completion = new BatchCompletion(request, ordinal);
+        Place batch = completion.batch;
+        long by = completion.producerId();
         if (by != 0 && !isKnown(by) && service.owners().isOfAnother(by, user())) {
-            answer(
-                    request,
-                    ordinal,
-                    new Outcome.Refused<>(new BrokerError(
-                            ErrorCode.FORBIDDEN,
-                            "the batch has a producer ID that belongs to another user: close this producer and create"
-                                    + " a new one")));
+            completion.reject(
+                    ErrorCode.FORBIDDEN,
+                    "the batch has a producer ID that belongs to another user: close this producer and create a new one");
             return;
         }
         try {
-            publishing.publish(in.bytes(), batch.at(), batch.sizeBytes(), result -> {
-                if (by != 0 && result.isDone() && !isKnown(by)) {
-                    note(by);
-                }
-                answer(request, ordinal, result);
-            });
+            publishing.publish(request.in.bytes(), batch.at(), batch.sizeBytes(), completion);
         } catch (RuntimeException e) {
             log.error(
                     "batch failed topic={} sizeBytes={} clientId={} address={}",
@@ -304,10 +296,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
                     caller.clientId(),
                     caller.address(),
                     e);
-            answer(
-                    request,
-                    ordinal,
-                    new Outcome.Refused<>(new BrokerError(ErrorCode.INTERNAL_ERROR, "see the server's log")));
+            completion.reject(ErrorCode.INTERNAL_ERROR, "see the server's log");
         }
     }
 
@@ -342,8 +331,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         }
     }
 
-    private void answer(Request request, int ordinal, Outcome<Long> result) {
-        ProduceOutcome outcome = outcome(request, ordinal, result);
+    private void answer(Request request, ProduceOutcome outcome) {
         synchronized (this) {
             add(request, outcome);
             if (!request.isDecided()) {
@@ -362,32 +350,70 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         }
     }
 
-    private ProduceOutcome outcome(Request request, int ordinal, Outcome<Long> result) {
-        if (result instanceof Outcome.Done<Long> stored) {
-            return ProduceOutcome.newBuilder()
-                    .setCorrelation(request.in.correlation() + ordinal)
-                    .setCode(Code.OK_VALUE)
-                    .setBaseOffset(stored.result())
-                    .setTopicId(CompactBatch.stampedTopicId(
-                            request.in.bytes(),
-                            request.in.batches().get(ordinal).at()))
-                    .setQueueCount(service.queueCount(request.topic))
-                    .build();
-        } else if (result.refusal().isPresent()) {
-            BrokerError refusal = result.refusal().get();
-            return refused(request, ordinal, ErrorStatuses.code(refusal.code()), refusal.text(), "");
-        } else if (result instanceof Outcome.NotLeader) {
-            return refused(
-                    request, ordinal, Code.HA_NOT_AVAILABLE, "this replica is not the leader", service.leaderAddress());
-        } else if (result instanceof Outcome.Unknown) {
-            return refused(
-                    request,
-                    ordinal,
-                    Code.PROXY_TIMEOUT,
-                    "leadership was lost while the batch was in flight, the batch may be stored; send it again",
-                    service.leaderAddress());
+    /** Encodes the outcome of one batch. */
+    private final class BatchCompletion implements Completion<Long> {
+
+        private final Request request;
+        private final int ordinal;
+        private final Place batch;
+
+        BatchCompletion(Request request, int ordinal) {
+            this.request = request;
+            this.ordinal = ordinal;
+            this.batch = request.in.batches().get(ordinal);
         }
-        throw new AssertionError(result);
+
+        /** Returns the producer ID in the batch; 0 if it has none. */
+        long producerId() {
+            return CompactBatch.claimedProducer(request.in.bytes(), batch.at(), batch.sizeBytes());
+        }
+
+        @Override
+        public void complete(Long baseOffset) {
+            long by = producerId();
+            if (by != 0 && !isKnown(by)) {
+                note(by);
+            }
+            answer(
+                    request,
+                    ProduceOutcome.newBuilder()
+                            .setCorrelation(request.in.correlation() + ordinal)
+                            .setCode(Code.OK_VALUE)
+                            .setBaseOffset(baseOffset)
+                            .setTopicId(CompactBatch.stampedTopicId(request.in.bytes(), batch.at()))
+                            .setQueueCount(service.queueCount(request.topic))
+                            .build());
+        }
+
+        @Override
+        public void reject(BrokerError error) {
+            answer(request, refused(request, ordinal, ErrorStatuses.code(error.code()), error.text(), ""));
+        }
+
+        @Override
+        public void notLeader() {
+            redirect(Code.HA_NOT_AVAILABLE, "this replica is not the leader");
+        }
+
+        @Override
+        public void outcomeUnknown() {
+            redirect(
+                    Code.PROXY_TIMEOUT,
+                    "leadership was lost while the batch was in flight, the batch may be stored; send it again");
+        }
+
+        private void redirect(Code code, String reason) {
+            answer(request, refused(request, ordinal, code, reason, service.leaderAddress()));
+        }
+
+        /** A batch cannot be cancelled: its memory is released only when it has an outcome. */
+        @Override
+        public boolean cancelled() {
+            return false;
+        }
+
+        @Override
+        public void onCancel(Runnable action) {}
     }
 
     private static ProduceOutcome refused(Request request, int ordinal, Code code, String reason, String leader) {

@@ -18,6 +18,7 @@ import io.argosy.broker.leader.publish.TopicDoor;
 import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.leader.session.ClientLiveness;
 import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.protocol.rocketmq.ProducerCalls;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
@@ -271,7 +272,7 @@ class ConsumingOnTheStateMachineTest {
                     consuming.inputs(),
                     InstantSource.system());
             Sink sink = new Sink();
-            call.handle(context(), request, sink);
+            ProducerCalls.sendTogether(call).handle(context(), request, sink);
             return Sink.parse(
                     SendTogetherResponse.parser(), answered(sink).responses.get(0));
         }

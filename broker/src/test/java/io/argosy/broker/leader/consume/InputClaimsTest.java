@@ -3,6 +3,7 @@ package io.argosy.broker.leader.consume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.api.AtomicPublisher.ConsumedMessage;
 import io.argosy.broker.leader.consume.Consuming.Move;
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.leader.publish.Inputs.Claim;
@@ -12,7 +13,6 @@ import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.Release;
 import io.argosy.broker.state.release.ReleaseApplier.Outcome;
 import io.argosy.broker.state.release.ReleaseApplier.Placed;
-import io.argosy.proto.v1.SettledMessage;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.Resource;
@@ -35,11 +35,8 @@ class InputClaimsTest extends ConsumersOfAGroup {
 
     private Claim.Held claim(Message message) {
         List<Claim> claims = new ArrayList<>();
-        SettledMessage input = SettledMessage.newBuilder()
-                .setGroup("g")
-                .setTopic("orders")
-                .setReceiptHandle(message.getSystemProperties().getReceiptHandle())
-                .build();
+        ConsumedMessage input =
+                new ConsumedMessage("g", "orders", message.getSystemProperties().getReceiptHandle());
         consuming.inputs().claim(List.of(input), client("grpc-java"), claims::add);
         loop.settle();
         return (Claim.Held) claims.get(0);

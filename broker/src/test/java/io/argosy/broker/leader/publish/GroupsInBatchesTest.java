@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.BatchWrites;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.ErrorCode;
@@ -175,8 +176,8 @@ final class GroupsInBatchesTest {
 
     private Outcome<Long> publish(byte[] batch) {
         List<Outcome<Long>> results = new ArrayList<>();
-        leader.publishCompact()
-                .publish(new CallContext("c", "", "", "", "", 0), "steps", batch, 0, batch.length, results::add);
+        BatchWrites.publish(
+                leader.publishCompact(), new CallContext("c", "", "", "", "", 0), "steps", batch, results::add);
         return results.get(0);
     }
 

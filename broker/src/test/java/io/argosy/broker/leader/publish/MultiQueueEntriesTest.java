@@ -4,7 +4,9 @@ import static io.argosy.broker.leader.publish.CompactBatches.batch;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.BatchWrites;
 import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.api.BatchPublisher;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.Proposals.Outcome;
 import io.argosy.broker.leader.timer.Delays;
@@ -68,14 +70,12 @@ class MultiQueueEntriesTest {
 
     private static List<String> publish(PublishCompact target, List<byte[]> batches) {
         Map<Integer, String> results = new TreeMap<>();
-        PublishCompact.Request request =
-                target.request(new CallContext("c", "", "", "", "", 0), "orders", batches.size());
+        BatchPublisher.Writer request = target.begin(new CallContext("c", "", "", "", "", 0), "orders", batches.size());
         for (int i = 0; i < batches.size(); i++) {
             int ordinal = i;
-            request.publish(
+            BatchWrites.publish(
+                    request,
                     batches.get(i),
-                    0,
-                    batches.get(i).length,
                     outcome -> assertThat(results.put(ordinal, text(outcome))).isNull());
         }
         request.flush();

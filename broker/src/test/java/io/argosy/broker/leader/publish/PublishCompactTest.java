@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Timestamp;
+import io.argosy.broker.BatchWrites;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
@@ -52,8 +53,8 @@ class PublishCompactTest {
 
     private static Outcome<Long> publish(LeaderUnderTest leader, byte[] batch) {
         List<Outcome<Long>> results = new ArrayList<>();
-        leader.publishCompact()
-                .publish(new CallContext("c", "", "", "", "", 0), "orders", batch, 0, batch.length, results::add);
+        BatchWrites.publish(
+                leader.publishCompact(), new CallContext("c", "", "", "", "", 0), "orders", batch, results::add);
         assertThat(results).hasSize(1);
         return results.get(0);
     }
@@ -263,8 +264,8 @@ class PublishCompactTest {
         byte[] batch = batch(1, 0, 1, "a");
         ByteBuffer delete = new DeleteTopic(2, "orders").encode();
         leader.raft.propose(delete, Entry.crcOf(delete), result -> {});
-        leader.publishCompact()
-                .publish(new CallContext("c", "", "", "", "", 0), "orders", batch, 0, batch.length, results::add);
+        BatchWrites.publish(
+                leader.publishCompact(), new CallContext("c", "", "", "", "", 0), "orders", batch, results::add);
 
         leader.raft.release();
 

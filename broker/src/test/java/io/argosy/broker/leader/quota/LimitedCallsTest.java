@@ -8,6 +8,7 @@ import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.protocol.rocketmq.ClientCall;
 import io.argosy.broker.protocol.rocketmq.ClientCall.Messages;
 import io.argosy.broker.protocol.rocketmq.ClientCall.WithoutLeader;
+import io.argosy.broker.protocol.rocketmq.LimitedCalls;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.ClusterSettings;

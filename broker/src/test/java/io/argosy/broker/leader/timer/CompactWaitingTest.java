@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Timestamp;
+import io.argosy.broker.BatchWrites;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.LeaderUnderTest.Answer;
 import io.argosy.broker.api.BrokerError;
@@ -15,6 +16,7 @@ import io.argosy.broker.leader.core.Proposals.Outcome;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.ProducerCalls;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.HoldCompact;
 import io.argosy.broker.state.command.RaiseLevel;
@@ -65,7 +67,7 @@ class CompactWaitingTest {
 
     private Outcome<Long> publish(byte[] batch) {
         List<Outcome<Long>> outcomes = new ArrayList<>();
-        leader.publishCompact().publish(SHOP, "bills", batch, 0, batch.length, outcomes::add);
+        BatchWrites.publish(leader.publishCompact(), SHOP, "bills", batch, outcomes::add);
         assertThat(outcomes).hasSize(1);
         return outcomes.get(0);
     }
@@ -98,7 +100,7 @@ class CompactWaitingTest {
         Answer answer = new Answer();
         LeaderCall.reading(
                         EndTransactionsRequest.parser(),
-                        new EndTransactions(new EndTransaction(ends, new TopicUse(leader.topics, access))))
+                        ProducerCalls.endTransactions(new EndTransactions(ends, new TopicUse(leader.topics, access))))
                 .handle(SHOP, request.build().toByteString(), answer);
         while (!work.isEmpty()) {
             work.remove().run();

@@ -16,6 +16,7 @@ import io.argosy.broker.leader.core.WorkingMemory;
 import io.argosy.broker.leader.core.WorkingMemory.Use;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.ProducerCalls;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.HoldCompact;
 import io.argosy.broker.state.command.RaiseLevel;
@@ -174,13 +175,15 @@ class DelayedMessagesTest implements Leadership {
     }
 
     private Code end(String transactionId, TransactionResolution resolution) {
-        return parsed(EndTransactionResponse.parser(), handled(single(), request(transactionId, resolution)))
+        return parsed(
+                        EndTransactionResponse.parser(),
+                        handled(ProducerCalls.endTransaction(transactions()), request(transactionId, resolution)))
                 .getStatus()
                 .getCode();
     }
 
-    private EndTransaction single() {
-        return new EndTransaction(
+    private EndTransactions transactions() {
+        return new EndTransactions(
                 new TransactionEnds("g1", leader.proposals, leader.waiting, leader.bodies, leader.clock, Runnable::run),
                 new TopicUse(leader.topics, Access.OPEN));
     }
@@ -215,7 +218,7 @@ class DelayedMessagesTest implements Leadership {
         EndTransactionsResponse answer = parsed(
                 EndTransactionsResponse.parser(),
                 handled(
-                        new EndTransactions(single()),
+                        ProducerCalls.endTransactions(transactions()),
                         EndTransactionsRequest.newBuilder()
                                 .addEnds(request(ids.get(0), TransactionResolution.COMMIT))
                                 .addEnds(request(ids.get(0), TransactionResolution.COMMIT))
@@ -339,6 +342,7 @@ class DelayedMessagesTest implements Leadership {
                 leader.bodies,
                 leader.topics,
                 new DeliveryEncoder("h"),
+                ProducerCalls::statusCheck,
                 memory.of(Use.PRODUCER_QUESTIONS),
                 leader.clock,
                 timer());
@@ -717,7 +721,7 @@ class DelayedMessagesTest implements Leadership {
                 new TopicUse(leader.topics, Access.OPEN),
                 new Delays("g1", leader.features, leader.waiting, () -> true),
                 leader.clock);
-        LeaderCall.reading(RecallMessageRequest.parser(), call)
+        LeaderCall.reading(RecallMessageRequest.parser(), ProducerCalls.recallMessage(call))
                 .handle(
                         new CallContext("c", "JAVA", "5", "", "grpc-java", 0),
                         RecallMessageRequest.newBuilder()

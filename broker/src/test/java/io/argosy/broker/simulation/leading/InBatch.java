@@ -3,6 +3,7 @@ package io.argosy.broker.simulation.leading;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.BatchWrites;
 import io.argosy.broker.leader.Leading;
 import io.argosy.broker.leader.core.Proposals.Outcome;
 import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
@@ -63,7 +64,7 @@ final class InBatch {
     static LeaderCall at(Leading leading) {
         return LeaderCall.reading(ProduceRequest.parser(), (context, request, sink) -> {
             byte[] batch = request.getBatches(0).toByteArray();
-            leading.publishCompact().publish(context, request.getTopic(), batch, 0, batch.length, outcome -> {
+            BatchWrites.publish(leading.batchPublisher(), context, request.getTopic(), batch, outcome -> {
                 ProduceOutcome.Builder answer = ProduceOutcome.newBuilder();
                 if (outcome instanceof Outcome.Done<Long> stored) {
                     answer.setCode(Code.OK_VALUE)

@@ -3,9 +3,10 @@ package io.argosy.broker.simulation.leading;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.BatchWrites;
+import io.argosy.broker.api.BatchPublisher;
 import io.argosy.broker.leader.Leading;
 import io.argosy.broker.leader.core.Proposals.Outcome;
-import io.argosy.broker.leader.publish.PublishCompact;
 import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
 import io.argosy.broker.protocol.rocketmq.LeaderCall;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
@@ -64,13 +65,13 @@ final class InManyBatches {
     static LeaderCall at(Leading leading) {
         return LeaderCall.reading(ProduceRequest.parser(), (context, request, sink) -> {
             int claimedCount = request.getCorrelation() % 2 == 0 ? 1 : BatchIn.BATCHES_MAX;
-            PublishCompact.Request publishing =
-                    leading.publishCompact().request(context, request.getTopic(), claimedCount);
+            BatchPublisher.Writer publishing =
+                    leading.batchPublisher().begin(context, request.getTopic(), claimedCount);
             Map<Integer, Outcome<Long>> outcomes = new TreeMap<>();
             for (int i = 0; i < request.getBatchesCount(); i++) {
                 int ordinal = i;
                 byte[] batch = request.getBatches(i).toByteArray();
-                publishing.publish(batch, 0, batch.length, outcome -> {
+                BatchWrites.publish(publishing, batch, outcome -> {
                     outcomes.put(ordinal, outcome);
                     if (outcomes.size() == request.getBatchesCount()) {
                         respond(List.copyOf(outcomes.values()), sink);

@@ -17,6 +17,7 @@ import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.ClientCall;
 import io.argosy.broker.protocol.rocketmq.ClientCalls;
 import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.ProducerCalls;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.topic.TopicDefaults;
@@ -117,7 +118,7 @@ final class Life implements Loops, Timers {
 
     void begin() {
         state.queues().onAdvance((topicId, queueId, end) -> world.places().advanced(this, topicId, queueId, end));
-        leading.begin(source -> questions = source, lifecycle);
+        leading.begin(source -> questions = source, ProducerCalls::statusCheck, lifecycle);
         leading.leadership().onChange(() -> run(0, () -> world.doors().leadershipChanged(this)));
         run(random.nextLong(HOUSE_NANOS), this::keepHouse);
         run(random.nextLong(REPORT_NANOS), this::report);

@@ -1,4 +1,4 @@
-package io.argosy.broker.leader.publish;
+package io.argosy.broker.protocol.rocketmq;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,12 +1,11 @@
-package io.argosy.broker.leader.publish;
+package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
-import io.argosy.broker.api.BrokerError;
-import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
+import io.argosy.broker.api.Publisher.MessageResult;
+import io.argosy.broker.api.Publisher.SendResult;
 import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.Status;
 import io.argosy.wire.batch.GroupQueues;
 import io.argosy.wire.protocol.Statuses;
 import java.io.IOException;
@@ -41,17 +40,19 @@ final class SendResponses {
      * One entry per message, in order; its id is echoed.
      *
      * @param tellsQueues whether the entries say which queue it was
-     * @param groupQueues told unless it is 0
      */
-    static ByteString of(ByteBuffer request, List<SentMessage> messages, boolean tellsQueues, int groupQueues) {
+    static ByteString of(SendResult result, boolean tellsQueues) {
+        List<MessageResult> messages = result.messages();
+        int groupQueues = result.groupQueues();
         int count = messages.size();
         byte[][] statuses = new byte[count][];
         int[] entryBytes = new int[count];
         int responseBytes = groupQueues == 0 ? 0 : CodedOutputStream.computeInt32Size(GroupQueues.FIELD, groupQueues);
         for (int i = 0; i < count; i++) {
-            SentMessage message = messages.get(i);
-            statuses[i] =
-                    message.refusal.isPresent() ? status(message.refusal.get()).toByteArray() : OK;
+            MessageResult message = messages.get(i);
+            statuses[i] = message.error().isPresent()
+                    ? ErrorStatuses.of(message.error().get()).toByteArray()
+                    : OK;
             entryBytes[i] = entryBytes(message, statuses[i]) + (tellsQueues ? locationBytes(message) : 0);
             responseBytes += lengthDelimited(ENTRIES, entryBytes[i]);
         }
@@ -66,10 +67,10 @@ final class SendResponses {
             for (int i = 0; i < count; i++) {
                 out.writeTag(ENTRIES, LENGTH_DELIMITED);
                 out.writeUInt32NoTag(entryBytes[i]);
-                writeEntry(out, messages.get(i), statuses[i], request);
+                writeEntry(out, messages.get(i), statuses[i]);
                 if (tellsQueues) {
-                    out.writeInt32(ENTRY_LOCATION, messages.get(i).queueId);
-                    out.writeInt32(ENTRY_LOCATION, messages.get(i).topicNumber);
+                    out.writeInt32(ENTRY_LOCATION, messages.get(i).queueId());
+                    out.writeInt32(ENTRY_LOCATION, messages.get(i).topicNumber());
                 }
             }
             if (groupQueues != 0) {
@@ -83,40 +84,42 @@ final class SendResponses {
         return UnsafeByteOperations.unsafeWrap(response);
     }
 
-    private static int locationBytes(SentMessage message) {
-        return CodedOutputStream.computeInt32Size(ENTRY_LOCATION, message.queueId)
-                + CodedOutputStream.computeInt32Size(ENTRY_LOCATION, message.topicNumber);
+    private static int locationBytes(MessageResult message) {
+        return CodedOutputStream.computeInt32Size(ENTRY_LOCATION, message.queueId())
+                + CodedOutputStream.computeInt32Size(ENTRY_LOCATION, message.topicNumber());
     }
 
-    private static int entryBytes(SentMessage message, byte[] status) {
-        int bytes = lengthDelimited(ENTRY_STATUS, status.length) + lengthDelimited(ENTRY_MESSAGE_ID, message.idLength);
-        bytes += message.transactionId.isPresent()
-                ? CodedOutputStream.computeStringSize(ENTRY_TRANSACTION_ID, message.transactionId.get())
-                : lengthDelimited(ENTRY_TRANSACTION_ID, message.idLength);
-        if (!message.isRefused()) {
-            bytes += CodedOutputStream.computeInt64Size(ENTRY_OFFSET, message.offset);
+    private static int entryBytes(MessageResult message, byte[] status) {
+        int bytes = lengthDelimited(ENTRY_STATUS, status.length)
+                + lengthDelimited(ENTRY_MESSAGE_ID, message.messageId().remaining());
+        bytes += message.transactionId().isPresent()
+                ? CodedOutputStream.computeStringSize(
+                        ENTRY_TRANSACTION_ID, message.transactionId().get())
+                : lengthDelimited(ENTRY_TRANSACTION_ID, message.messageId().remaining());
+        if (message.error().isEmpty()) {
+            bytes += CodedOutputStream.computeInt64Size(ENTRY_OFFSET, message.offset());
         }
-        if (message.recallHandle.isPresent()) {
-            bytes += CodedOutputStream.computeStringSize(ENTRY_RECALL_HANDLE, message.recallHandle.get());
+        if (message.recallHandle().isPresent()) {
+            bytes += CodedOutputStream.computeStringSize(
+                    ENTRY_RECALL_HANDLE, message.recallHandle().get());
         }
         return bytes;
     }
 
-    private static void writeEntry(CodedOutputStream out, SentMessage message, byte[] status, ByteBuffer request)
-            throws IOException {
-        ByteBuffer id = request.slice(message.idPosition, message.idLength);
+    private static void writeEntry(CodedOutputStream out, MessageResult message, byte[] status) throws IOException {
+        ByteBuffer id = message.messageId().slice();
         out.writeByteArray(ENTRY_STATUS, status);
         writeBytes(out, ENTRY_MESSAGE_ID, id);
-        if (message.transactionId.isPresent()) {
-            out.writeString(ENTRY_TRANSACTION_ID, message.transactionId.get());
+        if (message.transactionId().isPresent()) {
+            out.writeString(ENTRY_TRANSACTION_ID, message.transactionId().get());
         } else {
             writeBytes(out, ENTRY_TRANSACTION_ID, id.rewind());
         }
-        if (!message.isRefused()) {
-            out.writeInt64(ENTRY_OFFSET, message.offset);
+        if (message.error().isEmpty()) {
+            out.writeInt64(ENTRY_OFFSET, message.offset());
         }
-        if (message.recallHandle.isPresent()) {
-            out.writeString(ENTRY_RECALL_HANDLE, message.recallHandle.get());
+        if (message.recallHandle().isPresent()) {
+            out.writeString(ENTRY_RECALL_HANDLE, message.recallHandle().get());
         }
     }
 
@@ -131,7 +134,7 @@ final class SendResponses {
         return CodedOutputStream.computeTagSize(field) + CodedOutputStream.computeUInt32SizeNoTag(length) + length;
     }
 
-    private static boolean haveOneCode(List<SentMessage> messages) {
+    private static boolean haveOneCode(List<MessageResult> messages) {
         for (int i = 1; i < messages.size(); i++) {
             if (code(messages.get(i)) != code(messages.get(0))) {
                 return false;
@@ -140,13 +143,9 @@ final class SendResponses {
         return true;
     }
 
-    private static Code code(SentMessage message) {
-        return message.refusal.isPresent()
-                ? ErrorStatuses.code(message.refusal.get().code())
+    private static Code code(MessageResult message) {
+        return message.error().isPresent()
+                ? ErrorStatuses.code(message.error().get().code())
                 : Code.OK;
-    }
-
-    private static Status status(BrokerError refusal) {
-        return ErrorStatuses.of(refusal);
     }
 }

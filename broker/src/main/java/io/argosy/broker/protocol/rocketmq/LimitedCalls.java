@@ -1,14 +1,14 @@
-package io.argosy.broker.leader.quota;
+package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.Timers;
+import io.argosy.broker.leader.quota.Direction;
+import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.leader.quota.UserQuota.UsedUp;
-import io.argosy.broker.protocol.rocketmq.ClientCall;
-import io.argosy.broker.protocol.rocketmq.LeaderCall;
-import io.argosy.broker.protocol.rocketmq.ResponseSink;
+import io.argosy.broker.leader.quota.UserQuotas;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;

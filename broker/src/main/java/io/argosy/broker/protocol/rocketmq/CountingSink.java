@@ -1,8 +1,8 @@
-package io.argosy.broker.leader.quota;
+package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.protocol.rocketmq.ForwardingSink;
-import io.argosy.broker.protocol.rocketmq.ResponseSink;
+import io.argosy.broker.leader.quota.Direction;
+import io.argosy.broker.leader.quota.UserQuota;
 import java.util.function.LongSupplier;
 
 /** Counts the messages of an answer for their user. */

@@ -1,0 +1,77 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.WireFormat;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.Publisher;
+import io.argosy.broker.api.Publisher.QueueSelection;
+import io.argosy.broker.api.Publisher.SendRequest;
+import io.argosy.server.listener.ClientPort;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/** Handles SendMessage. It locates the messages in the request without parsing or copying them. */
+public record SendHandler(Publisher publisher) implements LeaderCall {
+
+    /** Values of x-mq-language whose producers choose a queue for every message. */
+    private static final Set<String> LANGUAGES_THAT_CHOOSE = Set.of("JAVA", "CPP", "DOTNET", "RUST");
+
+    private static final int MESSAGES_FIELD = 1;
+
+    /** The field in which a replica passes on {@link SendRequest#senderId}, as a fixed64. */
+    private static final int SENDER_TAG = 1000 << 3 | WireFormat.WIRETYPE_FIXED64;
+
+    @Override
+    public void handle(CallContext context, ByteString bytes, ResponseSink sink) {
+        try {
+            SendRequest request = decode(context, bytes);
+            boolean tellsQueues = request.senderId() != 0;
+            publisher.send(
+                    context, request, sink.streaming(result -> sink.next(SendResponses.of(result, tellsQueues))));
+        } catch (IOException e) {
+            sink.reject(ErrorCode.MESSAGE_CORRUPTED, "the request is truncated or is not valid protobuf");
+        } catch (BrokerError error) {
+            sink.reject(error);
+        }
+    }
+
+    private static SendRequest decode(CallContext context, ByteString request) throws IOException {
+        ByteBuffer bytes = request.asReadOnlyByteBuffer();
+        List<ByteBuffer> messages = new ArrayList<>(1);
+        long senderId = 0;
+        CodedInputStream in = request.newCodedInput();
+        // One message above the limit is enough for the publisher to reject the request.
+        for (int tag = in.readTag(); tag != 0 && messages.size() <= ClientPort.MESSAGES_MAX; tag = in.readTag()) {
+            if (tag == (MESSAGES_FIELD << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED)) {
+                int length = in.readRawVarint32();
+                int position = bytes.position() + in.getTotalBytesRead();
+                in.skipRawBytes(length);
+                messages.add(bytes.slice(position, length));
+            } else if (tag == SENDER_TAG) {
+                senderId = in.readRawLittleEndian64();
+            } else {
+                in.skipField(tag);
+                if (tag >>> 3 == MESSAGES_FIELD) {
+                    throw new BrokerError(ErrorCode.MESSAGE_CORRUPTED, "the field messages has wire type " + (tag & 7));
+                }
+            }
+        }
+        return new SendRequest(messages, senderId, queueSelection(context, senderId));
+    }
+
+    /** On the wire, queue 0 looks like no choice, so the kind of client decides what it means. */
+    private static QueueSelection queueSelection(CallContext context, long senderId) {
+        if (context.userAgent().startsWith("grpc-node-js")) {
+            return QueueSelection.BROKER; // A bug makes the Node.js client name queue 0 for every message.
+        }
+        return senderId != 0 || LANGUAGES_THAT_CHOOSE.contains(context.language())
+                ? QueueSelection.PRODUCER
+                : QueueSelection.PRODUCER_UNLESS_ZERO;
+    }
+}

@@ -1,0 +1,55 @@
+package io.argosy.broker;
+
+import io.argosy.broker.api.BatchPublisher;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.leader.core.Proposals.Outcome;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Publishes batches through the API, and reports each result as an {@link Outcome} that tests can compare. */
+public final class BatchWrites {
+
+    private BatchWrites() {}
+
+    /** Publishes a request with one batch. */
+    public static void publish(
+            BatchPublisher publisher, Caller caller, String topic, byte[] batch, Consumer<Outcome<Long>> listener) {
+        BatchPublisher.Writer writer = publisher.begin(caller, topic, 1);
+        publish(writer, batch, listener);
+        writer.flush();
+    }
+
+    public static void publish(BatchPublisher.Writer writer, byte[] batch, Consumer<Outcome<Long>> listener) {
+        writer.publish(batch, 0, batch.length, new Completion<>() {
+            @Override
+            public void complete(Long offset) {
+                listener.accept(new Outcome.Done<>(offset));
+            }
+
+            @Override
+            public void reject(BrokerError error) {
+                listener.accept(new Outcome.Refused<>(error));
+            }
+
+            @Override
+            public void notLeader() {
+                listener.accept(new Outcome.NotLeader<>(Optional.empty()));
+            }
+
+            @Override
+            public void outcomeUnknown() {
+                listener.accept(new Outcome.Unknown<>());
+            }
+
+            @Override
+            public boolean cancelled() {
+                return false;
+            }
+
+            @Override
+            public void onCancel(Runnable action) {}
+        });
+    }
+}
