@@ -3,7 +3,6 @@ package io.argosy.broker;
 import com.sun.management.OperatingSystemMXBean;
 import io.argosy.broker.leader.Leading;
 import io.argosy.broker.leader.core.GroupLeadership;
-import io.argosy.broker.leader.remoting.HalfTickets;
 import io.argosy.broker.leader.remoting.StoredTopicNumbers;
 import io.argosy.broker.leader.timer.AskedTransactions;
 import io.argosy.broker.metrics.BrokerMetrics;
@@ -15,12 +14,16 @@ import io.argosy.broker.protocol.registration.Joining;
 import io.argosy.broker.protocol.registration.NewerSettings;
 import io.argosy.broker.protocol.registration.Registrar;
 import io.argosy.broker.protocol.registration.SettingsCopies;
+import io.argosy.broker.protocol.remoting.HalfTickets;
+import io.argosy.broker.protocol.remoting.HostResolver;
+import io.argosy.broker.protocol.remoting.QueueEnds;
+import io.argosy.broker.protocol.remoting.RemotingHandlers;
+import io.argosy.broker.protocol.remoting.RemotingProducerGate;
 import io.argosy.broker.protocol.rocketmq.BrokerRoutes;
 import io.argosy.broker.protocol.rocketmq.ClientCalls;
 import io.argosy.broker.protocol.rocketmq.ClientPlaneServer;
 import io.argosy.broker.protocol.rocketmq.LimitedCalls;
 import io.argosy.broker.protocol.rocketmq.RelayLimits;
-import io.argosy.broker.protocol.rocketmq.RemotingProducerGate;
 import io.argosy.broker.protocol.rocketmq.StreamService;
 import io.argosy.broker.protocol.stream.BulkService;
 import io.argosy.broker.protocol.stream.FetchConfig;
@@ -43,7 +46,6 @@ import io.argosy.raft.node.RaftServer;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.process.Lifecycle;
 import io.argosy.server.process.StartException;
-import io.argosy.server.remoting.QueueEnds;
 import io.argosy.server.session.SettingsAnswer;
 import io.argosy.server.session.SettingsPolicy;
 import io.argosy.wire.auth.PeerAuthenticator;
@@ -183,7 +185,7 @@ final class Ports {
                 () -> replica.timers.schedule(0, () -> plane.telemetry().endRenamed()));
     }
 
-    private ClientPlaneServer.Classic classic(Lifecycle lifecycle) {
+    private RemotingHandlers.Parts classic(Lifecycle lifecycle) {
         ReplicatedState state = replica.state;
         FoundMessages finder = lifecycle.add(
                 "searches of classic clients",
@@ -202,18 +204,18 @@ final class Ports {
                         state.queues().minOffset(topic.topicId(), queueId),
                         state.queues().maxOffset(topic.topicId(), queueId)))
                 .orElse(new QueueEnds.Ends(0, 0));
-        return new ClientPlaneServer.Classic(
-                replica.ground.self,
+        return new RemotingHandlers.Parts(
+                replica.ground.self.value(),
+                config.group(),
                 ends,
                 new HalfTickets(
-                        config.group(),
                         state.waiting(),
                         leading.bodies(),
                         state.topics(),
                         replica.namespaces,
                         finder.thread(),
                         replica.ground.clock,
-                        replica.ground.nanoClock),
+                        replica.ground.nanoClock)::open,
                 new StoredTopicNumbers(config.group(), state.topics(), state.features()),
                 finder,
                 group -> state.progress().settings(group).attemptsInForce(),
@@ -221,7 +223,8 @@ final class Ports {
                 // Older leaders and replicas take some of their requests for others.
                 () -> state.features().lacks(Feature.USERS_OF_CLIENTS),
                 new RemotingProducerGate(
-                        replica.rights, replica.quotas, replica.ground.secret, state.features(), replica.timers));
+                        replica.rights, replica.quotas, replica.ground.secret, state.features(), replica.timers),
+                HostResolver.SYSTEM);
     }
 
     /** Calls of operators, which end by themselves. */

@@ -2,7 +2,6 @@ package io.argosy.broker.log;
 
 import io.argosy.proto.v2.DeadLetterQueue;
 import io.argosy.proto.v2.Message;
-import io.argosy.server.remoting.RetryCounts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -69,7 +68,7 @@ public final class EditableMessage {
 
     /** Addresses a dead-letter message to the topic, and gives remoting consumers all their attempts again. */
     public void markRedriven(String topic) {
-        message = RetryCounts.reset(message.build()).toBuilder();
+        message = RemotingParts.resetRetryCount(message.build()).toBuilder();
         message.getTopicBuilder().setName(topic);
         message.getSystemPropertiesBuilder().clearDeadLetterQueue();
     }

@@ -10,9 +10,6 @@ import io.argosy.server.listener.SecondProtocol;
 import io.argosy.server.listener.ServerTls;
 import io.argosy.server.remoting.ClassicClients;
 import io.argosy.server.remoting.ClassicKeys;
-import io.argosy.server.remoting.MessageFinder;
-import io.argosy.server.remoting.QueueEnds;
-import io.argosy.server.remoting.Tickets;
 import io.argosy.server.rocketmq.Admission;
 import io.argosy.server.rocketmq.ClientPlane;
 import io.argosy.server.rocketmq.IncomingCall;
@@ -104,19 +101,10 @@ public final class NameServerPlane implements AutoCloseable {
                         },
                         telemetry);
         Optional<SecondProtocol> second = classic
-                ? Optional.of(new ClassicClients(new ClassicClients.Parts(
-                        0,
-                        List.of(messaging),
-                        routes,
-                        namespaces,
-                        ClassicKeys.ofBrokers(accessOn),
-                        QueueEnds.NONE,
-                        Tickets.NONE,
-                        MessageFinder.NONE,
-                        group -> 0,
-                        () -> ServerServiceDefinition.builder("none").build(),
-                        Optional::empty,
-                        clock)))
+                ? Optional.of(new ClassicClients(
+                        new ClassicClients.Parts(
+                                List.of(messaging), routes, namespaces, ClassicKeys.ofBrokers(accessOn), clock),
+                        Optional.empty()))
                 : Optional.empty();
         Server server = ClientPort.builder(listen, tls, limits, second)
                 .addService(messaging)

@@ -1,13 +1,11 @@
 package io.argosy.server.remoting;
 
 import com.google.protobuf.ByteString;
-import io.argosy.proto.v2.FilterExpression;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.listener.ClientPort;
 import io.argosy.server.listener.SecondProtocol;
 import io.argosy.wire.name.RemotingAttributeRules;
-import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
@@ -18,14 +16,12 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelOutboundHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
 import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
-import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -41,7 +37,8 @@ import org.slf4j.LoggerFactory;
  * of its own kind after two minutes, which is dropped here, and closes the connection when the port stops, which waits
  * here for the answers.
  */
-final class ClassicConnection extends ByteToMessageDecoder implements ChannelOutboundHandler, SecondProtocol.Handler {
+public final class ClassicConnection extends ByteToMessageDecoder
+        implements ChannelOutboundHandler, SecondProtocol.Handler {
 
     private static final Logger log = LoggerFactory.getLogger(ClassicConnection.class);
 
@@ -71,10 +68,10 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
     private final ClassicClients clients;
     private final ClientConnection connection;
     private final Optional<String> refusal;
-    private final Sessions sessions;
-    private final Guests guests = new Guests();
+    private final ClientState state;
 
-    private final Set<FrameCall> calls = ConcurrentHashMap.newKeySet();
+    /** Calls in flight, which are cancelled when the connection closes. */
+    final Set<FrameCall> calls = ConcurrentHashMap.newKeySet();
     /** Requests of this server that the client has not answered. */
     private final Map<Integer, Consumer<Frame>> asked = new ConcurrentHashMap<>();
 
@@ -112,7 +109,7 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
         this.clients = clients;
         this.connection = connection;
         this.refusal = refusal;
-        this.sessions = new Sessions(this);
+        this.state = clients.newClientState(this);
     }
 
     private ChannelHandlerContext context() {
@@ -123,28 +120,22 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
         return current;
     }
 
-    ClientConnection client() {
+    public ClientConnection client() {
         return connection;
     }
 
     /** Returns the address at which the client has reached this server. */
-    HostAddress host() {
-        return context().channel().localAddress() instanceof InetSocketAddress local
-                ? HostAddress.of(local.getAddress(), local.getPort())
-                : HostAddress.NONE;
+    public SocketAddress localAddress() {
+        return context().channel().localAddress();
     }
 
-    Guests guests() {
-        return guests;
+    public ClientState state() {
+        return state;
     }
 
-    Sessions sessions() {
-        return sessions;
-    }
-
-    /** What the client, or another one here, wants of the topic for its group; empty if none has said so. */
-    Optional<FilterExpression> filter(Request request, String group, String topic) {
-        return sessions.wanted(group, topic).or(() -> clients.filter(request.full(group), topic));
+    /** Returns the client ID of a connection whose client has not sent its name. */
+    public String anonymousClientId() {
+        return "classic-" + connection.address();
     }
 
     ClassicClients clients() {
@@ -178,7 +169,7 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
         context().channel().config().setOption(ChannelOption.SO_LINGER, seconds);
     }
 
-    void later(long nanos, Runnable action) {
+    public void later(long nanos, Runnable action) {
         var unused = context().executor().schedule(action, nanos, TimeUnit.NANOSECONDS);
     }
 
@@ -398,7 +389,7 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
         Request request = begin(frame);
         if (refusal.isPresent()) {
             request.answer(Result.ERROR, refusal.get());
-        } else if (clients.isNameServer() && Sending.isSend(frame.code())) {
+        } else if (clients.isNameServer() && RequestCode.isSend(frame)) {
             request.answer(Result.UNKNOWN_CODE, ONLY_BROKERS);
         } else if (heldBytes.get() > HELD_BYTES_MAX) {
             request.answer(Result.BUSY, "too many requests of this connection are in flight, send again later");
@@ -448,7 +439,7 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
      *
      * @param answered on the connection's thread; with an error if there was no answer in time
      */
-    void ask(int code, Map<String, String> fields, ByteString body, Consumer<Frame> answered) {
+    public void ask(int code, Map<String, String> fields, ByteString body, Consumer<Frame> answered) {
         int opaque = opaques.incrementAndGet();
         asked.put(opaque, answered);
         writeCounted(Frame.request(code, opaque, false, fields, body));
@@ -462,7 +453,7 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
     }
 
     /** Tells the client something that it does not answer. */
-    void tell(int code, Map<String, String> fields, ByteString body) {
+    public void tell(int code, Map<String, String> fields, ByteString body) {
         writeCounted(Frame.request(code, opaques.incrementAndGet(), true, fields, body));
     }
 
@@ -499,12 +490,12 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
     }
 
     /** Whether it may be told more by itself: otherwise that would wait in memory. */
-    boolean takesMore() {
+    public boolean takesMore() {
         return context().channel().isWritable() && !answerMemory().isFull();
     }
 
     /** Returns the share of the response memory that this connection's user has. Any thread. */
-    ByteBudget answerMemory() {
+    public ByteBudget answerMemory() {
         return connection.limits().answers().of(user());
     }
 
@@ -518,33 +509,17 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
 
     // ---- calls ----
 
-    FrameCall newCall(MethodDescriptor<?, ?> method, FrameCall.Answers answers) {
-        ChannelHandlerContext channel = context();
+    /** Creates an in-process call, which the caller must start. */
+    public FrameCall newCall(MethodDescriptor<?, ?> method, FrameCall.Answers answers) {
         return new FrameCall(
                 clients.method(method),
-                connection.attributes(channel.channel().remoteAddress()),
-                () -> true, // Answers are collected until the last one; nobody would hear that the client reads again.
+                connection.attributes(context().channel().remoteAddress()),
+                context().executor(),
                 answers);
     }
 
-    void begun(FrameCall call) {
-        calls.add(call);
-    }
-
-    void ended(FrameCall call) {
-        calls.remove(call);
-    }
-
-    ScheduledExecutorService timer() {
-        return context().executor();
-    }
-
-    Metadata headers(Request request, String group) {
-        return clients.headers(request, sessions.clientId(group));
-    }
-
     /** The port stops: the connection ends when all requests are answered. */
-    boolean isLeaving() {
+    public boolean isLeaving() {
         return leaving.isPresent();
     }
 
@@ -553,7 +528,7 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
      *
      * @return ends the watch
      */
-    Runnable onLeaving(Runnable action) {
+    public Runnable onLeaving(Runnable action) {
         whenLeaving.add(action);
         if (isLeaving()) {
             action.run();
@@ -574,7 +549,7 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
         super.channelInactive(channel);
         memory.ifPresent(ByteBudget.Waiting::giveUp);
         giveBackMemory();
-        sessions.close();
+        state.close();
         Set.copyOf(calls).forEach(call -> call.cancel(Status.CANCELLED.withDescription("the client is gone")));
         calls.clear();
     }
@@ -614,7 +589,7 @@ final class ClassicConnection extends ByteToMessageDecoder implements ChannelOut
 
     @Override
     public boolean hasCalls() {
-        return unanswered.get() > 0 || sessions.areOpen();
+        return unanswered.get() > 0 || state.hasSessions();
     }
 
     /** Only gRPC writes here, what no classic client understands. */

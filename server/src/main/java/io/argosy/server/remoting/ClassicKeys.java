@@ -13,9 +13,6 @@ import java.util.function.Supplier;
  */
 public interface ClassicKeys {
 
-    /** For servers that ask for no rights. */
-    ClassicKeys NONE = ofBrokers(() -> false);
-
     /**
      * For name servers, which know no users.
      *

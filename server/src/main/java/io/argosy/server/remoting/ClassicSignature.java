@@ -37,7 +37,7 @@ public record ClassicSignature(String accessKey, byte[] signed, String signature
 
     /** Whether the signed bytes are those of a request that ends this transaction with this outcome. */
     public boolean coversEnd(String brokerGroup, long ticket, TransactionResolution outcome) {
-        return Transactions.signedPart(brokerGroup, ticket, outcome)
+        return EndTransactionHandler.signedPart(brokerGroup, ticket, outcome)
                 .matcher(new String(signed, UTF_8))
                 .find();
     }

@@ -7,6 +7,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -24,7 +25,7 @@ import java.util.Set;
  * @param remark text of an error; empty if there is none
  * @param fields each code has its own
  */
-record Frame(
+public record Frame(
         boolean binary,
         int code,
         int language,
@@ -49,6 +50,36 @@ record Frame(
     private static final int ONE_WAY = 2;
     private static final int HEADER_LENGTH = 0xff_ffff;
 
+    /** The full names of the one-letter fields of a send or reply, {@code a} first. */
+    private static final List<String> SHORT_NAMES = List.of(
+            "producerGroup",
+            "topic",
+            "defaultTopic",
+            "defaultTopicQueueNums",
+            "queueId",
+            "sysFlag",
+            "bornTimestamp",
+            "flag",
+            "properties",
+            "reconsumeTimes",
+            "unitMode",
+            "maxReconsumeTimes",
+            "batch",
+            "bname");
+
+    /** Returns the fields, with the one-letter names of a send or reply replaced by the full names. */
+    Map<String, String> fieldsByFullName() {
+        if (!RequestCode.isSend(this) || RequestCode.SEND.matches(this) || RequestCode.REPLY.matches(this)) {
+            return fields;
+        }
+        Map<String, String> named = new HashMap<>();
+        fields.forEach((name, value) -> {
+            int at = name.length() == 1 ? name.charAt(0) - 'a' : -1;
+            named.put(at >= 0 && at < SHORT_NAMES.size() ? SHORT_NAMES.get(at) : name, value);
+        });
+        return named;
+    }
+
     /** What it takes in memory while it waits for its answer, without the body. */
     long heldBytes() {
         long bytes = HELD_BYTES_MIN;
@@ -58,11 +89,11 @@ record Frame(
         return bytes;
     }
 
-    static Frame request(int code, int opaque, boolean oneWay, Map<String, String> fields, ByteString body) {
+    public static Frame request(int code, int opaque, boolean oneWay, Map<String, String> fields, ByteString body) {
         return new Frame(false, code, 0, OUR_VERSION, opaque, oneWay ? ONE_WAY : 0, "", fields, body);
     }
 
-    Frame answer(int result, String why, Map<String, String> results, ByteString content) {
+    public Frame answer(int result, String why, Map<String, String> results, ByteString content) {
         return new Frame(binary, result, 0, OUR_VERSION, opaque, RESPONSE, why, results, content);
     }
 
@@ -73,16 +104,16 @@ record Frame(
         return new Frame(binary, code, language, version, opaque, flag, "", kept, ByteString.EMPTY);
     }
 
-    boolean isResponse() {
+    public boolean isResponse() {
         return (flag & RESPONSE) != 0;
     }
 
-    boolean isOneWay() {
+    public boolean isOneWay() {
         return (flag & ONE_WAY) != 0;
     }
 
     /** Of the header, by the second number of the prefix. */
-    static int headerBytes(int second) {
+    public static int headerBytes(int second) {
         return second & HEADER_LENGTH;
     }
 
@@ -97,7 +128,7 @@ record Frame(
      * @param second number of the prefix
      * @throws IllegalArgumentException if it is none
      */
-    static Frame decode(int second, ByteBuffer header) {
+    public static Frame decode(int second, ByteBuffer header) {
         int form = second >>> 24;
         try {
             if (isBinary(second)) {
@@ -156,12 +187,12 @@ record Frame(
         return text;
     }
 
-    Frame withBody(ByteString content) {
+    public Frame withBody(ByteString content) {
         return new Frame(binary, code, language, version, opaque, flag, remark, fields, content);
     }
 
     /** All but the body, which follows. */
-    byte[] encodeHead() {
+    public byte[] encodeHead() {
         byte[] header = binary ? encodeBinary() : encodeJson().getBytes(UTF_8);
         return ByteBuffer.allocate(PREFIX_BYTES + header.length)
                 .putInt(Integer.BYTES + header.length + body.size())

@@ -11,19 +11,18 @@ import io.grpc.Status;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A gRPC call within the process, made of a frame. Its handler takes it for one that came over the network. */
-final class FrameCall extends ServerCall<ByteString, ByteString> {
+public final class FrameCall extends ServerCall<ByteString, ByteString> {
 
     /** For calls that last. */
-    static final long ENDLESS = 0;
+    public static final long ENDLESS = 0;
 
     private static final Executor HERE = Runnable::run;
 
     /** Hears the answers, on any thread. */
-    interface Answers {
+    public interface Answers {
 
         void next(ByteString message);
 
@@ -33,7 +32,7 @@ final class FrameCall extends ServerCall<ByteString, ByteString> {
 
     private final ServerMethodDefinition<ByteString, ByteString> method;
     private final Attributes attributes;
-    private final BooleanSupplier ready;
+    private final ScheduledExecutorService timer;
     private final Answers answers;
     private ServerCall.@Nullable Listener<ByteString> handler;
     private Context.@Nullable CancellableContext time;
@@ -43,16 +42,16 @@ final class FrameCall extends ServerCall<ByteString, ByteString> {
     FrameCall(
             ServerMethodDefinition<ByteString, ByteString> method,
             Attributes attributes,
-            BooleanSupplier ready,
+            ScheduledExecutorService timer,
             Answers answers) {
         this.method = method;
         this.attributes = attributes;
-        this.ready = ready;
+        this.timer = timer;
         this.answers = answers;
     }
 
     /** @param nanos until it is cancelled; {@link #ENDLESS} for never */
-    void start(Metadata headers, long nanos, ScheduledExecutorService timer) {
+    public void start(Metadata headers, long nanos) {
         Context.CancellableContext context = nanos == ENDLESS
                 ? Context.ROOT.withCancellation()
                 : Context.ROOT.withDeadlineAfter(nanos, TimeUnit.NANOSECONDS, timer);
@@ -62,7 +61,7 @@ final class FrameCall extends ServerCall<ByteString, ByteString> {
     }
 
     /** A request message. */
-    void send(ByteString message) {
+    public void send(ByteString message) {
         listener().onMessage(message);
     }
 
@@ -79,7 +78,7 @@ final class FrameCall extends ServerCall<ByteString, ByteString> {
     }
 
     /** The client does not want it any more, or its time is over; nothing happens after the end. */
-    void cancel(Status why) {
+    public void cancel(Status why) {
         if (ended()) {
             listener().onCancel();
             answers.end(why);
@@ -134,7 +133,7 @@ final class FrameCall extends ServerCall<ByteString, ByteString> {
 
     @Override
     public boolean isReady() {
-        return ready.getAsBoolean();
+        return true; // Responses are collected until the call ends.
     }
 
     @Override

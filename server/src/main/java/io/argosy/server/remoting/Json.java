@@ -1,11 +1,13 @@
 package io.argosy.server.remoting;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * One JSON object, as classic clients send it. What is missing or of another type is read as nothing: clients of
@@ -13,14 +15,14 @@ import java.util.Optional;
  *
  * @param members texts, {@link Number}s, {@link Boolean}s, lists and objects
  */
-record Json(Map<String, Object> members) {
+public record Json(Map<String, Object> members) {
 
     private static final int DEPTH_MAX = 16;
 
-    static final Json EMPTY = new Json(Map.of());
+    public static final Json EMPTY = new Json(Map.of());
 
     /** @throws IllegalArgumentException if it is no JSON object */
-    static Json parse(String text) {
+    public static Json parse(String text) {
         Reader reader = new Reader(text);
         Object value = reader.value(0);
         reader.end();
@@ -30,26 +32,26 @@ record Json(Map<String, Object> members) {
         throw new IllegalArgumentException("not a JSON object");
     }
 
-    Optional<String> text(String name) {
+    public Optional<String> text(String name) {
         Object value = members.get(name);
         return value == null || value instanceof Json || value instanceof List
                 ? Optional.empty()
                 : Optional.of(value.toString());
     }
 
-    long number(String name) {
+    public long number(String name) {
         return members.get(name) instanceof Number number ? number.longValue() : 0;
     }
 
-    boolean flag(String name) {
+    public boolean flag(String name) {
         return Boolean.TRUE.equals(members.get(name));
     }
 
-    Json object(String name) {
+    public Json object(String name) {
         return members.get(name) instanceof Json object ? object : EMPTY;
     }
 
-    List<Json> objects(String name) {
+    public List<Json> objects(String name) {
         List<Json> objects = new ArrayList<>();
         if (members.get(name) instanceof List<?> values) {
             for (Object value : values) {
@@ -62,7 +64,7 @@ record Json(Map<String, Object> members) {
     }
 
     /** All members that are texts, numbers or truth values, as texts. */
-    Map<String, String> texts() {
+    public Map<String, String> texts() {
         Map<String, String> texts = new LinkedHashMap<>();
         members.keySet().forEach(name -> text(name).ifPresent(text -> texts.put(name, text)));
         return texts;
@@ -90,8 +92,13 @@ record Json(Map<String, Object> members) {
         return out.append('"');
     }
 
-    static String quoted(String text) {
+    public static String quoted(String text) {
         return quote(new StringBuilder(text.length() + 2), text).toString();
+    }
+
+    /** Returns a JSON array of the strings. */
+    public static String array(Collection<String> texts) {
+        return texts.stream().map(Json::quoted).collect(Collectors.joining(",", "[", "]"));
     }
 
     private static final class Reader {

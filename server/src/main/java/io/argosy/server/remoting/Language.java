@@ -3,7 +3,7 @@ package io.argosy.server.remoting;
 import java.util.List;
 
 /** The numbers of languages in binary headers, and versions as classic clients count them. */
-final class Language {
+public final class Language {
 
     private static final List<String> NAMES = List.of(
             "JAVA", "CPP", "DOTNET", "PYTHON", "DELPHI", "ERLANG", "RUBY", "OTHER", "HTTP", "GO", "PHP", "OMS", "RUST",
@@ -18,12 +18,12 @@ final class Language {
 
     private Language() {}
 
-    static int number(String name) {
+    public static int number(String name) {
         int number = NAMES.indexOf(name);
         return number < 0 ? OTHER : number;
     }
 
-    static String name(int number) {
+    public static String name(int number) {
         return NAMES.get(number < 0 || number >= NAMES.size() ? OTHER : number);
     }
 
@@ -37,23 +37,23 @@ final class Language {
      * Returns whether the client can use an IPv6 store host. The C++ client and Java clients before 4.6.0 cannot decode
      * one, and the Go client cannot connect to one.
      */
-    static boolean supportsIpv6Hosts(int number, int version) {
+    public static boolean supportsIpv6Hosts(int number, int version) {
         return name(number).equals("JAVA") && version >= OF_460;
     }
 
     /** Returns whether this is the C++ client, which the Python binding also uses. */
-    static boolean isCpp(int number) {
+    public static boolean isCpp(int number) {
         return name(number).equals("CPP");
     }
 
     /** For instance {@code 4.9.8}, of 409. */
-    static String version(int ordinal) {
+    public static String version(int ordinal) {
         int digits = 490 + (ordinal - OF_490) / 2;
         return digits < 300 ? "" : digits / 100 + "." + digits / 10 % 10 + "." + digits % 10;
     }
 
     /** The other way; that of this server for a version of another form. */
-    static int ordinal(String version) {
+    public static int ordinal(String version) {
         return version.matches("[3-9]\\.\\d\\.\\d")
                 ? OF_490 + 2 * (Integer.parseInt(version.replace(".", "")) - 490)
                 : Frame.OUR_VERSION;

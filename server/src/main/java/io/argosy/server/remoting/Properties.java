@@ -6,40 +6,40 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /** Properties of a message in one text: each name, 0x01, value, 0x02. Names that servers and clients give a meaning. */
-final class Properties {
+public final class Properties {
 
-    static final String TAGS = "TAGS";
-    static final String KEYS = "KEYS";
-    static final String ID = "UNIQ_KEY";
-    static final String CLUSTER = "CLUSTER";
-    static final String TRACE = "TRACE_ON";
-    static final String REGION = "MSG_REGION";
-    static final String WAIT = "WAIT";
-    static final String ORDER_KEY = "__SHARDINGKEY";
-    static final String RETRY_TOPIC = "RETRY_TOPIC";
-    static final String ORIGIN_ID = "ORIGIN_MESSAGE_ID";
-    static final String PRODUCER_GROUP = "PGROUP";
-    static final String HALF = "TRAN_MSG";
+    public static final String TAGS = "TAGS";
+    public static final String KEYS = "KEYS";
+    public static final String ID = "UNIQ_KEY";
+    public static final String CLUSTER = "CLUSTER";
+    public static final String TRACE = "TRACE_ON";
+    public static final String REGION = "MSG_REGION";
+    public static final String WAIT = "WAIT";
+    public static final String ORDER_KEY = "__SHARDINGKEY";
+    public static final String RETRY_TOPIC = "RETRY_TOPIC";
+    public static final String ORIGIN_ID = "ORIGIN_MESSAGE_ID";
+    public static final String PRODUCER_GROUP = "PGROUP";
+    public static final String HALF = "TRAN_MSG";
 
     /** Clients add it to a half message that was stored. */
-    static final String SENT_BEFORE = "__transactionId__";
+    public static final String SENT_BEFORE = "__transactionId__";
 
-    static final String REPLY_TO = "REPLY_TO_CLIENT";
+    public static final String REPLY_TO = "REPLY_TO_CLIENT";
 
-    static final String DELAY = "DELAY";
-    static final String DELAY_SECONDS = "TIMER_DELAY_SEC";
-    static final String DELAY_MILLIS = "TIMER_DELAY_MS";
-    static final String DELIVER_MILLIS = "TIMER_DELIVER_MS";
+    public static final String DELAY = "DELAY";
+    public static final String DELAY_SECONDS = "TIMER_DELAY_SEC";
+    public static final String DELAY_MILLIS = "TIMER_DELAY_MS";
+    public static final String DELIVER_MILLIS = "TIMER_DELIVER_MS";
 
     /** On RocketMQ, a timer message with this property cancels the timer message that it names. */
-    static final String CANCELS = "TIMER_DEL_UNIQKEY";
+    public static final String CANCELS = "TIMER_DEL_UNIQKEY";
 
     private static final char BETWEEN = 1;
     private static final char END = 2;
 
     private Properties() {}
 
-    static Map<String, String> parse(String text) {
+    public static Map<String, String> parse(String text) {
         Map<String, String> properties = new LinkedHashMap<>();
         int at = 0;
         while (at < text.length()) {
@@ -58,7 +58,7 @@ final class Properties {
     }
 
     /** Returns the size of {@link #text} in UTF-8. */
-    static long encodedBytes(Map<String, String> properties) {
+    public static long encodedBytes(Map<String, String> properties) {
         long bytes = 0;
         for (Map.Entry<String, String> property : properties.entrySet()) {
             bytes += property.getKey().getBytes(UTF_8).length
@@ -68,7 +68,7 @@ final class Properties {
         return bytes;
     }
 
-    static String text(Map<String, String> properties) {
+    public static String text(Map<String, String> properties) {
         StringBuilder out = new StringBuilder(128);
         properties.forEach(
                 (name, value) -> out.append(name).append(BETWEEN).append(value).append(END));

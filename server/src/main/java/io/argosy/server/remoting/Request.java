@@ -3,16 +3,17 @@ package io.argosy.server.remoting;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
-import com.google.protobuf.Parser;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.Status;
 import io.argosy.server.listener.ByteBudget;
-import io.argosy.wire.protocol.ClientMethod;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -22,12 +23,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A request of a client, from its frame to the answer. Any thread may answer it, once. */
-final class Request {
+public final class Request {
 
     private static final Logger log = LoggerFactory.getLogger(Request.class);
 
     /** A heartbeat has some 300 bytes for each topic of each group. */
-    static final int TEXT_BYTES_MAX = 512 << 10;
+    public static final int TEXT_BYTES_MAX = 512 << 10;
 
     /**
      * The C++ client reads both an error and a missing response as "no offset". After this value it retries in its next
@@ -39,14 +40,17 @@ final class Request {
     private static final String NAMESPACE = "ns";
     private static final Set<String> ABOUT_CLIENTS = Set.of(HAS_NAMESPACE, NAMESPACE);
 
-    final ClassicConnection connection;
-    final Frame frame;
+    public final ClassicConnection connection;
+    public final Frame frame;
+
+    /** The fields of the frame, under their full names. */
+    public final Map<String, String> fields;
 
     /** The charge for this request until it is answered. */
     final long heldBytes;
 
     /** Whose access key signed it, or whose certificate the client has shown; empty if there is none. */
-    volatile String user = "";
+    public volatile String user = "";
 
     /** When that was made by which it is known. */
     volatile long userSinceMillis;
@@ -69,27 +73,28 @@ final class Request {
         this.connection = connection;
         this.frame = frame;
         this.heldBytes = frame.heldBytes();
+        this.fields = frame.fieldsByFullName();
     }
 
     // ---- fields ----
 
-    Optional<String> find(String name) {
-        return Optional.ofNullable(frame.fields().get(name));
+    public Optional<String> find(String name) {
+        return Optional.ofNullable(fields.get(name));
     }
 
-    String text(String name) {
+    public String text(String name) {
         return find(name).orElseThrow(() -> new Result.Refused(Result.ILLEGAL, "the field " + name + " is missing"));
     }
 
-    String textOr(String name, String other) {
+    public String textOr(String name, String other) {
         return find(name).orElse(other);
     }
 
-    long number(String name) {
+    public long number(String name) {
         return number(name, text(name));
     }
 
-    long numberOr(String name, long other) {
+    public long numberOr(String name, long other) {
         return find(name)
                 .filter(text -> !text.equals("null"))
                 .map(text -> number(name, text))
@@ -104,12 +109,12 @@ final class Request {
         }
     }
 
-    boolean flag(String name) {
+    public boolean flag(String name) {
         return find(name).filter("true"::equalsIgnoreCase).isPresent();
     }
 
     /** Of requests that have text there. */
-    Json body() {
+    public Json body() {
         if (frame.body().size() > TEXT_BYTES_MAX) {
             throw new Result.Refused(
                     Result.ILLEGAL,
@@ -124,38 +129,53 @@ final class Request {
     }
 
     /** That the client names beside its plain names; 4.x clients write it into them. */
-    String namespace() {
+    public String namespace() {
         return flag(HAS_NAMESPACE) ? textOr(NAMESPACE, "") : "";
     }
 
     /** What the cluster calls a topic or a group of this client. */
-    String full(String name) {
+    public String full(String name) {
         return connection.clients().namespaces().full(namespace(), name);
     }
 
-    static Resource resource(String name) {
+    /** Returns the client's namespace if the cluster keeps its names apart, and otherwise an empty string. */
+    public String isolatedNamespace() {
+        return connection.clients().namespaces().apart(namespace());
+    }
+
+    /** Returns the client ID under which this request makes calls for a producer or consumer group. */
+    public String clientId(String group) {
+        return connection.state().clientId(group);
+    }
+
+    /** Returns the gRPC headers that identify the client of this request. */
+    public Metadata headers(String clientId) {
+        return connection.clients().headers(this, clientId);
+    }
+
+    public static Resource resource(String name) {
         return Resource.newBuilder().setName(name).build();
     }
 
     // ---- answers ----
 
-    void answer(int code, String why) {
+    public void answer(int code, String why) {
         answer(code, why, Map.of(), ByteString.EMPTY);
     }
 
-    void done(Map<String, String> fields) {
+    public void done(Map<String, String> fields) {
         answer(Result.DONE, "", fields, ByteString.EMPTY);
     }
 
-    void done(String body) {
+    public void done(String body) {
         answer(Result.DONE, "", Map.of(), ByteString.copyFromUtf8(body));
     }
 
-    void answer(int code, String why, Map<String, String> fields, ByteString body) {
+    public void answer(int code, String why, Map<String, String> fields, ByteString body) {
         if (!answered.compareAndSet(false, true)) {
             return;
         }
-        if (frame.code() == Pulling.COMMITTED && code != Result.DONE && code != Result.NOT_FOUND) {
+        if (RequestCode.GET_COMMITTED_OFFSET.matches(frame) && code != Result.DONE && code != Result.NOT_FOUND) {
             // Clients up to 4.9.8 take any error for "nowhere yet", and go on behind messages that nobody has read.
             log.debug(
                     "cannot return the committed offset to a remoting consumer group={} address={} reason={}",
@@ -177,17 +197,17 @@ final class Request {
                     why);
             connection.leaveUnanswered(this);
         } else {
-            int sent = Sending.isSend(frame.code()) ? Result.forProducer(code, why) : code;
+            int sent = RequestCode.isSend(frame) ? Result.forProducer(code, why) : code;
             connection.answer(this, frame.answer(sent, why, fields, body));
         }
     }
 
-    void refuse(Status status) {
+    public void refuse(Status status) {
         answer(Result.of(status), status.getMessage());
     }
 
     /** The newest call of it is not needed any more. */
-    void cancel() {
+    public void cancel() {
         FrameCall call = newest;
         if (call != null) {
             call.cancel(io.grpc.Status.CANCELLED);
@@ -195,7 +215,7 @@ final class Request {
     }
 
     /** There will be no other answer. */
-    void fail(String why) {
+    public void fail(String why) {
         failure.accept(why);
     }
 
@@ -203,7 +223,7 @@ final class Request {
      * For calls beside this request: they do not answer it, and may last. So only that is kept of it which says who
      * asks.
      */
-    Request apart(Consumer<String> failed) {
+    public Request apart(Consumer<String> failed) {
         Request beside = new Request(connection, frame.withoutContent(ABOUT_CLIENTS));
         beside.user = user;
         beside.userSinceMillis = userSinceMillis;
@@ -213,7 +233,7 @@ final class Request {
         return beside;
     }
 
-    boolean isAnswered() {
+    public boolean isAnswered() {
         return answered.get();
     }
 
@@ -228,41 +248,27 @@ final class Request {
         actions.forEach(Runnable::run);
     }
 
-    /** For an answer that no error may be. */
-    void onFailure(Consumer<String> action) {
-        failure = action;
-    }
-
     /** Replaces the response to an admin call that is rejected for its credentials or permissions. */
-    void onDenied(Consumer<String> action) {
+    public void onDenied(Consumer<String> action) {
         denial = action;
     }
 
     // ---- calls ----
 
-    <A extends MessageLite> void call(
-            ClientMethod method,
-            String group,
-            MessageLite message,
-            Duration patience,
-            Parser<A> parser,
-            Consumer<List<A>> answered) {
-        call(method.descriptor(), group, message, patience, parser, answered);
+    /** Makes an in-process gRPC call that has one response; see {@link #callStreaming}. */
+    public <Q extends MessageLite, A> void call(
+            MethodDescriptor<Q, A> method, String clientId, Q message, Duration timeout, Consumer<A> answered) {
+        callStreaming(method, clientId, message, timeout, responses -> answered.accept(responses.get(0)));
     }
 
     /**
-     * Makes a call of it.
+     * Makes an in-process gRPC call on behalf of this request. The call passes the same admission, memory accounting and
+     * routing as one from the network. If it ends without a response, this request {@link #fail fails}.
      *
-     * @param group of the client, which is one client for each of its groups
-     * @param answered takes all answers at their end
+     * @param answered receives all responses when the call has ended
      */
-    <A extends MessageLite> void call(
-            MethodDescriptor<?, ?> method,
-            String group,
-            MessageLite message,
-            Duration patience,
-            Parser<A> parser,
-            Consumer<List<A>> answered) {
+    public <Q extends MessageLite, A> void callStreaming(
+            MethodDescriptor<Q, A> method, String clientId, Q message, Duration timeout, Consumer<List<A>> answered) {
         List<ByteString> messages = new ArrayList<>(2);
         FrameCall[] call = new FrameCall[1];
         FrameCall started = connection.newCall(method, new FrameCall.Answers() {
@@ -273,7 +279,7 @@ final class Request {
 
             @Override
             public void end(io.grpc.Status status) {
-                connection.ended(call[0]);
+                connection.calls.remove(call[0]);
                 if (!isAnswered()
                         && (status.getCode() == io.grpc.Status.Code.PERMISSION_DENIED
                                 || status.getCode() == io.grpc.Status.Code.UNAUTHENTICATED)) {
@@ -291,7 +297,7 @@ final class Request {
                 run(() -> {
                     List<A> answers = new ArrayList<>(messages.size());
                     for (ByteString each : messages) {
-                        answers.add(read(each, parser));
+                        answers.add(parse(method, each));
                     }
                     answered.accept(answers);
                 });
@@ -299,15 +305,19 @@ final class Request {
         });
         call[0] = started;
         newest = started;
-        connection.begun(started);
-        started.start(connection.headers(this, group), patience.toNanos(), connection.timer());
+        connection.calls.add(started);
+        started.start(headers(clientId), timeout.toNanos());
         started.send(message.toByteString());
         started.halfClose();
     }
 
-    private static <A> A read(ByteString bytes, Parser<A> parser) {
+    @SuppressWarnings("unchecked") // The prototype is a response of the method.
+    private static <A> A parse(MethodDescriptor<?, A> method, ByteString bytes) {
+        Object prototype = ((PrototypeMarshaller<A>) method.getResponseMarshaller()).getMessagePrototype();
         try {
-            return parser.parseFrom(bytes);
+            return (A) ((MessageLite) Objects.requireNonNull(prototype))
+                    .getParserForType()
+                    .parseFrom(bytes);
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalStateException("an answer of this process cannot be read", e);
         }
@@ -330,19 +340,19 @@ final class Request {
     }
 
     /** Goes on when the call that was just answered is over: the next one may bring something into the log. */
-    void next(Runnable action) {
+    public void next(Runnable action) {
         connection.later(0, () -> run(action));
     }
 
     /** Counts memory of the answer until the client has read it. */
-    void holds(long bytes) {
+    public void holds(long bytes) {
         ByteBudget answers = connection.answerMemory();
         answers.takeAnyway(bytes);
         whenWritten(() -> answers.giveBack(bytes));
     }
 
     /** Runs the action when the client has the answer, or is gone; at once if that was before. */
-    void whenWritten(Runnable action) {
+    public void whenWritten(Runnable action) {
         synchronized (whenWritten) {
             if (!isWritten) {
                 whenWritten.add(action);

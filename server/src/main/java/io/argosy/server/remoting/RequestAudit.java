@@ -7,23 +7,23 @@ import io.argosy.server.remoting.ClassicAudit.Kind;
  * Audit events for the remoting requests that are served in this package. Requests that become administrative calls
  * are recorded by those calls.
  */
-record RequestAudit(ClassicAudit audit) {
+public record RequestAudit(ClassicAudit audit) {
 
     /** A client chooses the names in its request, and a header can have 64 KiB. */
     private static final int CHARS_MAX = 300;
 
     /** @param topic by its full name */
-    void read(Request request, String topic) {
+    public void read(Request request, String topic) {
         record(Kind.READ, request.user, request, "read messages", "topic:" + topic, "");
     }
 
     /** @param topic by its full name */
-    void redelivered(Request request, String topic, String group) {
+    public void redelivered(Request request, String topic, String group) {
         record(Kind.READ, request.user, request, "redeliver messages to group " + group, "topic:" + topic, "");
     }
 
     /** Records that the user lacks a permission, and returns the error for the client. */
-    Result.Refused denied(Request request, String action, String resource, String why) {
+    public Result.Refused denied(Request request, String action, String resource, String why) {
         record(Kind.REFUSAL, request.user, request, action, resource, why);
         return new Result.Refused(Result.NO_RIGHT, why);
     }

@@ -23,8 +23,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class RequestAuthenticator {
 
-    static final String ACCESS_KEY = "AccessKey";
-    static final String SIGNATURE = "Signature";
+    private static final String ACCESS_KEY = "AccessKey";
+    private static final String SIGNATURE = "Signature";
 
     /** Java clients up to 4.9.3 send this field of a search, but do not sign it. */
     private static final String UNIQUE_KEY_QUERY = "_UNIQUE_KEY_QUERY";

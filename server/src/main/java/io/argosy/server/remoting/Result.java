@@ -5,44 +5,44 @@ import io.argosy.proto.v2.Status;
 import io.argosy.wire.access.Quota;
 
 /** How a request went, as a code that classic clients act on. */
-final class Result {
+public final class Result {
 
-    static final int DONE = 0;
+    public static final int DONE = 0;
 
     /** Producers retry a send on another broker after this code. */
-    static final int ERROR = 1;
+    public static final int ERROR = 1;
 
     /** Java producers before 5.3.0 do not retry a send after this code; see {@link #forProducer}. */
-    static final int BUSY = 2;
+    public static final int BUSY = 2;
 
-    static final int UNKNOWN_CODE = 3;
+    public static final int UNKNOWN_CODE = 3;
 
     /** The request itself is wrong: clients do not repeat it. */
-    static final int ILLEGAL = 13;
+    public static final int ILLEGAL = 13;
 
     /** Producers of all versions retry a send on another broker after this code. */
-    static final int UNAVAILABLE = 14;
+    public static final int UNAVAILABLE = 14;
 
-    static final int NO_RIGHT = 16;
-    static final int NO_TOPIC = 17;
+    public static final int NO_RIGHT = 16;
+    public static final int NO_TOPIC = 17;
 
     /** Clients ask again from the next offset that the answer names; after the second one they skip to it. */
-    static final int NOTHING_YET = 19;
+    public static final int NOTHING_YET = 19;
 
-    static final int FILTERED = 20;
-    static final int MOVED = 21;
+    public static final int FILTERED = 20;
+    public static final int MOVED = 21;
 
-    static final int NOT_FOUND = 22;
+    public static final int NOT_FOUND = 22;
 
-    static final int ILLEGAL_FILTER = 23;
-    static final int NO_SUBSCRIPTION = 24;
-    static final int SUBSCRIPTION_OUTDATED = 25;
+    public static final int ILLEGAL_FILTER = 23;
+    public static final int NO_SUBSCRIPTION = 24;
+    public static final int SUBSCRIPTION_OUTDATED = 25;
 
-    static final int NOT_ONLINE = 206;
+    public static final int NOT_ONLINE = 206;
 
     private Result() {}
 
-    static int of(Status status) {
+    public static int of(Status status) {
         return of(status.getCode());
     }
 
@@ -69,13 +69,13 @@ final class Result {
     }
 
     /** Ends a request with an answer that says why. */
-    static final class Refused extends RuntimeException {
+    public static final class Refused extends RuntimeException {
 
         private static final long serialVersionUID = 1;
 
         final int code;
 
-        Refused(int code, String why) {
+        public Refused(int code, String why) {
             super(why, null, false, false);
             this.code = code;
         }

@@ -1,13 +1,11 @@
 package io.argosy.server.remoting;
 
+import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.Permission;
 import io.argosy.proto.v2.QueryRouteRequest;
-import io.argosy.proto.v2.QueryRouteResponse;
 import io.argosy.proto.v2.Resource;
 import io.argosy.wire.name.Addresses;
-import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.name.ResourceNames;
-import io.argosy.wire.protocol.ClientMethod;
 import io.argosy.wire.route.Caller;
 import io.argosy.wire.route.RouteEncoder;
 import io.argosy.wire.route.RouteSource;
@@ -21,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -30,13 +27,13 @@ import java.util.stream.Collectors;
  * there are never changes while replicas come and go, because applications choose by it: the name of a dead one leads
  * to one that lives.
  */
-final class Routes {
+public final class Routes {
 
     /** The cluster, as clients are told. */
-    static final String CLUSTER = "argosy";
+    public static final String CLUSTER = "argosy";
 
     /** Answers to requests of clients go there, and are stored nowhere. */
-    static final String REPLY_TOPIC = CLUSTER + "_REPLY_TOPIC";
+    public static final String REPLY_TOPIC = CLUSTER + "_REPLY_TOPIC";
 
     /** {@code createTopic} of a client sends its request to the brokers in the route of this topic. */
     private static final String CREATE_TOPIC_KEY = "TBW102";
@@ -54,14 +51,12 @@ final class Routes {
 
     private final RouteSource source;
     private final RouteEncoder encoder;
-    private final Supplier<Namespaces> namespaces;
     private final ClassicKeys keys;
 
-    Routes(RouteSource source, Supplier<Namespaces> namespaces, ClassicKeys keys) {
+    public Routes(RouteSource source, ClassicKeys keys) {
         this.keys = keys;
         this.source = source;
         this.encoder = new RouteEncoder(source);
-        this.namespaces = namespaces;
     }
 
     void route(Request request) {
@@ -69,12 +64,53 @@ final class Routes {
             tell(request, CREATE_TOPIC_KEY); // It belongs to no namespace, and shows only the addresses of brokers.
             return;
         }
-        String topic = namespaces.get().full(request.namespace(), request.text("topic"));
+        String topic = request.full(request.text("topic"));
         ifPermitted(request, topic, () -> tell(request, topic));
     }
 
+    /**
+     * Which brokers there are; open to all, as routes are. Tools ask each address, so that only living replicas have
+     * one. The dashboard looks up each name of a route here; the cluster has only the first one of each group.
+     */
+    void brokers(Request request) {
+        boolean quoted = isQuoted(request);
+        List<String> brokers = new ArrayList<>();
+        List<Group> groups = source.answeringGroups();
+        for (Group group : groups) {
+            Replica first = first(group);
+            List<String> addresses = new ArrayList<>();
+            addresses.add(address(0, first, quoted));
+            group.replicas().stream()
+                    .filter(replica -> replica.id() != first.id() && takes(group, replica))
+                    .forEach(replica -> addresses.add(address(replica.id(), replica, quoted)));
+            brokers.add(Json.quoted(group.name()) + ':' + broker(group.name(), addresses));
+            furtherNames(group)
+                    .forEach((name, replica) ->
+                            brokers.add(Json.quoted(name) + ':' + broker(name, List.of(address(0, replica, quoted)))));
+        }
+        request.done("{\"brokerAddrTable\":{" + String.join(",", brokers) + "},\"clusterAddrTable\":{"
+                + Json.quoted(CLUSTER) + ":"
+                + Json.array(groups.stream().map(Group::name).toList()) + "}}");
+    }
+
+    static void systemTopics(Request request) {
+        request.done("{\"topicList\":[" + Json.quoted(REPLY_TOPIC) + "]}");
+    }
+
+    /**
+     * Accepts and ignores the queue counts of an ordered topic, which clients use while a broker is away: routes always
+     * have all queues. Any other key-value configuration is rejected.
+     */
+    static void changeKeyValueConfig(Request request) {
+        if (request.text("namespace").equals("ORDER_TOPIC_CONFIG")) {
+            request.done(Map.of());
+        } else {
+            request.answer(Result.UNKNOWN_CODE, "Argosy name servers do not store key-value configuration");
+        }
+    }
+
     /** Passes on the number of readable queues by broker name, or rejects the request as {@link #route} would. */
-    void readQueueCounts(Request request, String name, Consumer<Map<String, Integer>> action) {
+    public void readQueueCounts(Request request, String name, Consumer<Map<String, Integer>> action) {
         String topic = request.full(name);
         Runnable count = () -> {
             List<Place> places = places(topic);
@@ -101,15 +137,14 @@ final class Routes {
         }
         // Whoever judges official clients says whether this one may know; the route itself has another form.
         request.call(
-                ClientMethod.QUERY_ROUTE,
-                "",
+                MessagingServiceGrpc.getQueryRouteMethod(),
+                request.clientId(""),
                 QueryRouteRequest.newBuilder().setTopic(Request.resource(topic)).build(),
                 PATIENCE,
-                QueryRouteResponse.parser(),
-                answers -> {
-                    switch (answers.get(0).getStatus().getCode()) {
+                response -> {
+                    switch (response.getStatus().getCode()) {
                         case OK, TOPIC_NOT_FOUND, ILLEGAL_TOPIC -> action.run();
-                        default -> request.refuse(answers.get(0).getStatus());
+                        default -> request.refuse(response.getStatus());
                     }
                 });
     }
@@ -132,7 +167,7 @@ final class Routes {
         });
     }
 
-    static boolean isQuoted(Request request) {
+    private static boolean isQuoted(Request request) {
         return request.flag("acceptStandardJsonOnly") || request.frame.version() >= STANDARD_JSON;
     }
 
@@ -143,7 +178,7 @@ final class Routes {
                     .map(group -> new Place(group, 1, List.of(), Permission.WRITE))
                     .toList();
         }
-        if (StoredForm.isRetry(topic)) {
+        if (topic.startsWith(ResourceNames.RETRY_PREFIX)) {
             return source.answeringGroups().stream()
                     .map(group -> new Place(group, 1, List.of(), Permission.READ_WRITE))
                     .toList();
@@ -183,7 +218,7 @@ final class Routes {
     }
 
     /** Those to write, and where each leads. */
-    static Map<String, Replica> furtherNames(Group group) {
+    private static Map<String, Replica> furtherNames(Group group) {
         Replica first = first(group);
         Map<String, Replica> names = new LinkedHashMap<>();
         for (Replica replica : group.replicas()) {
@@ -195,14 +230,14 @@ final class Routes {
     }
 
     /** Whether the replica can be asked: it lives and takes classic clients. Where none is known to, any may. */
-    static boolean takes(Group group, Replica replica) {
+    public static boolean takes(Group group, Replica replica) {
         return replica.connected()
                 && (replica.classic()
                         || group.replicas().stream().noneMatch(each -> each.connected() && each.classic()));
     }
 
     /** The leader, else one that lives. */
-    static Replica first(Group group) {
+    public static Replica first(Group group) {
         return group.replicas().stream()
                 .filter(replica -> takes(group, replica) && group.leader().equals(Optional.of(replica.id())))
                 .findFirst()
@@ -221,12 +256,12 @@ final class Routes {
         };
     }
 
-    static String address(int id, Replica replica, boolean quoted) {
+    private static String address(int id, Replica replica, boolean quoted) {
         String key = quoted ? "\"" + id + '"' : Integer.toString(id);
         return key + ':' + Json.quoted(Addresses.text(replica.clientHost(), replica.clientPort()));
     }
 
-    static String broker(String name, List<String> addresses) {
+    private static String broker(String name, List<String> addresses) {
         return "{\"brokerAddrs\":{" + String.join(",", addresses) + "},\"brokerName\":" + Json.quoted(name)
                 + ",\"cluster\":" + Json.quoted(CLUSTER) + '}';
     }

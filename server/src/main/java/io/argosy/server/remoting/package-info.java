@@ -1,11 +1,13 @@
 /**
- * Clients of the classic remoting protocol: {@code rocketmq-client} 4.x and 5.x, and what is built on it. A frame
- * becomes calls of the official gRPC protocol within the process, so that all rules of that one apply; nothing here
- * decides about messages.
+ * The part of RocketMQ's remoting protocol that name servers and brokers share: frames, connections, signatures, routes,
+ * and the forwarding of transaction outcomes. {@code rocketmq-client} 4.x and 5.x use this protocol. A broker adds the
+ * handlers of its other requests from {@code io.argosy.broker.protocol.remoting}.
  *
- * <p>A frame, numbers big endian: length of what follows (4), form of the header (1; 0 JSON, 1 binary), length of the
- * header (3), header, body. {@link io.argosy.server.remoting.Frame} has the header,
- * {@link io.argosy.server.remoting.StoredForm} the messages.
+ * <p>A frame has this layout, with big-endian numbers: length of the rest (4), header format (1; 0 for JSON, 1 for
+ * binary), header length (3), header, body. {@link io.argosy.server.remoting.Frame} describes the header.
+ *
+ * <p>A handler starts on the Netty thread of its connection and must not block. Any thread may respond to a
+ * {@link io.argosy.server.remoting.Request}, once.
  */
 @NullMarked
 package io.argosy.server.remoting;

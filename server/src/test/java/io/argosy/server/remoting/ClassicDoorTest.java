@@ -12,7 +12,6 @@ import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.route.RouteSource;
 import io.argosy.wire.tls.SelfSignedCertificate;
 import io.grpc.Server;
-import io.grpc.ServerServiceDefinition;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -28,6 +27,8 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
@@ -53,6 +54,7 @@ class ClassicDoorTest {
                     new RouteSource.Replica(3, "b3", 10911, "b3:1", false)),
             Optional.empty());
 
+    private ClassicClients clients;
     private Server server;
 
     @BeforeEach
@@ -68,19 +70,14 @@ class ClassicDoorTest {
                 return topic.equals("t") ? List.of(new Place(GROUP, 4, List.of(MessageType.NORMAL))) : List.of();
             }
         };
-        ClassicClients clients = new ClassicClients(new ClassicClients.Parts(
-                0,
-                List.of(),
-                routes,
-                () -> Namespaces.NONE,
-                ClassicKeys.NONE,
-                QueueEnds.NONE,
-                Tickets.NONE,
-                MessageFinder.NONE,
-                group -> 0,
-                () -> ServerServiceDefinition.builder("none").build(),
-                Optional::empty,
-                InstantSource.system()));
+        clients = new ClassicClients(
+                new ClassicClients.Parts(
+                        List.of(),
+                        routes,
+                        () -> Namespaces.NONE,
+                        ClassicKeys.ofBrokers(() -> false),
+                        InstantSource.system()),
+                Optional.empty());
         server = ClientPort.builder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         ServerTls.of(SelfSignedCertificate.create("test", Instant.now(), new SecureRandom())),
@@ -218,6 +215,37 @@ class ClassicDoorTest {
             socket.getOutputStream().write(new byte[] {0, 0, 0, 9, 0, 0, 0, 5, 'x', 'y', 'z', 'x', 'y'});
 
             assertReset(socket);
+        }
+    }
+
+    @Test
+    @SuppressWarnings("NullAway") // Nothing is sent.
+    void whatOutlivesARequestHasNoneOfItsContent() {
+        Map<String, String> fields = Map.of(
+                "nsd",
+                "true",
+                "ns",
+                "shop",
+                "more",
+                IntStream.range(0, 9).mapToObj(Integer::toString).collect(Collectors.joining()));
+        Frame frame = Frame.request(RemotingSocket.HEARTBEAT, 1, false, fields, ByteString.copyFromUtf8("text"));
+
+        Request kept = new Request(new ClassicConnection(clients, null, Optional.empty()), frame).apart(why -> {});
+
+        assertThat(kept.frame.body().isEmpty()).isTrue();
+        assertThat(kept.frame.fields()).containsOnlyKeys("nsd", "ns");
+        assertThat(kept.namespace()).isEqualTo("shop");
+    }
+
+    @Test
+    void aNameServerSendsRequestsForBrokersToTheReplicas() throws Exception {
+        try (Socket socket = connect()) {
+            socket.getOutputStream().write(request(true, RemotingSocket.PULL, 1, Map.of()));
+
+            Frame answer = answer(socket);
+
+            assertThat(answer.code()).isEqualTo(Result.UNKNOWN_CODE);
+            assertThat(answer.remark()).contains("addresses of replicas");
         }
     }
 

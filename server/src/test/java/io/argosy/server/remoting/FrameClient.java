@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Deque;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import javax.crypto.Mac;
@@ -51,7 +52,7 @@ public final class FrameClient implements AutoCloseable {
             String topic, String body, Map<String, String> properties, int reconsumeTimes, long host, long position) {
 
         public String offsetId() {
-            return new OffsetIds.Id(HostAddress.ofIpv4(host), position).text();
+            return String.format(Locale.ROOT, "%016X%016X", host, position);
         }
 
         public String id() {

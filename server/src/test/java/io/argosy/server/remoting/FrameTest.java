@@ -72,14 +72,4 @@ class FrameTest {
         assertThat(Language.version(413)).isEqualTo("5.0.0");
         assertThat(Language.version(479)).isEqualTo("5.3.3");
     }
-
-    @Test
-    void aPlaceComesBackFromItsNumber() {
-        for (Place place : new Place[] {
-            new Place(false, 0, 0), new Place(true, 65_535, (1L << 46) - 1), new Place(false, 7, 123_456_789)
-        }) {
-            assertThat(place.encode()).isNotNegative();
-            assertThat(Place.decode(place.encode())).isEqualTo(place);
-        }
-    }
 }

@@ -20,8 +20,8 @@ import javax.crypto.spec.SecretKeySpec;
 /** A remoting connection on loopback that signs and sends any frame, for tests in all modules. */
 public final class RemotingSocket implements AutoCloseable {
 
-    public static final int SEND = Sending.SEND;
-    public static final int REPLY = Sending.REPLY;
+    public static final int SEND = RequestCode.SEND.number();
+    public static final int REPLY = RequestCode.REPLY.number();
     public static final int PULL = 11;
     public static final int HEARTBEAT = 34;
 
@@ -40,7 +40,7 @@ public final class RemotingSocket implements AutoCloseable {
         this(new Socket(InetAddress.getLoopbackAddress(), port), user, secret);
     }
 
-    RemotingSocket(Socket socket, String user, String secret) throws IOException {
+    public RemotingSocket(Socket socket, String user, String secret) throws IOException {
         this.socket = socket;
         this.user = user;
         this.secret = secret;

@@ -2,7 +2,6 @@ package io.argosy.broker.leader.remoting;
 
 import io.argosy.proto.v1.FilterSummary;
 import io.argosy.proto.v1.WatchMembersRequest;
-import io.argosy.server.remoting.FilterSummaries;
 import java.util.HashMap;
 import java.util.Map;
 

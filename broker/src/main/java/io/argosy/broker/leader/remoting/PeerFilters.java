@@ -5,7 +5,6 @@ import io.argosy.broker.state.filter.IllegalFilterException;
 import io.argosy.proto.v1.FilterSummary;
 import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.FilterType;
-import io.argosy.server.remoting.FilterSummaries;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

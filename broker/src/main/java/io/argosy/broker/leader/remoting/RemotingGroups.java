@@ -1,19 +1,18 @@
 package io.argosy.broker.leader.remoting;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.consume.RemotingConsumers;
 import io.argosy.broker.leader.core.Timers;
+import io.argosy.broker.log.RemotingParts;
 import io.argosy.broker.state.filter.Filter;
 import io.argosy.broker.state.group.QueueRef;
 import io.argosy.broker.state.queue.StoredMessage;
-import io.argosy.proto.v1.ClassicPart;
-import io.argosy.proto.v1.ClassicProperty;
 import io.argosy.proto.v1.ConsumerMode;
 import io.argosy.proto.v1.FilterSummary;
 import io.argosy.proto.v1.MemberConflict;
 import io.argosy.proto.v2.Message;
+import io.argosy.server.remoting.Properties;
 import io.argosy.server.session.ClientKey;
 import io.argosy.wire.name.Namespaces;
 import java.time.Duration;
@@ -38,8 +37,6 @@ public final class RemotingGroups implements RemotingConsumers {
 
     /** How long the commit of a set holds back the stored offset. Running clients commit every 5 seconds. */
     static final Duration COMMIT_RETENTION = Duration.ofMinutes(10);
-
-    private static final int CLASSIC_PART_FIELD = 1000;
 
     private record Commit(MemberSet set, long offset, long atNanos) {}
 
@@ -217,22 +214,14 @@ public final class RemotingGroups implements RemotingConsumers {
         }
         try {
             Message message = Message.parseFrom(stored.bytes().duplicate());
-            String topic = Namespaces.join(caller.namespace(), originalTopic(message));
+            String topic = Namespaces.join(
+                    caller.namespace(),
+                    RemotingParts.property(message, Properties.RETRY_TOPIC).orElse(""));
             String tag = message.getSystemProperties().getTag();
             return !own.get().mayMatch(topic, tag)
                     && membership.sets().stream().anyMatch(set -> set.mayMatch(topic, tag));
         } catch (InvalidProtocolBufferException noRetryOfARemotingConsumer) {
             return false;
         }
-    }
-
-    private static String originalTopic(Message message) throws InvalidProtocolBufferException {
-        List<ByteString> parts =
-                message.getUnknownFields().getField(CLASSIC_PART_FIELD).getLengthDelimitedList();
-        return ClassicPart.parseFrom(parts.isEmpty() ? ByteString.EMPTY : parts.get(0)).getPropertiesList().stream()
-                .filter(property -> property.getName().equals("RETRY_TOPIC"))
-                .map(ClassicProperty::getValue)
-                .findFirst()
-                .orElse("");
     }
 }

@@ -4,7 +4,6 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.broker.state.topic.Topics;
-import io.argosy.server.remoting.TopicNumbers;
 import java.util.Optional;
 
 /** The numbers of the topics that this replica has applied, for offset IDs. */

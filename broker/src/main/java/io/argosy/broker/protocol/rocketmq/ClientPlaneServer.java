@@ -5,6 +5,7 @@ import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.quota.UserQuotas;
 import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.protocol.remoting.RemotingHandlers;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.ClassicGrpc;
 import io.argosy.proto.v2.Status;
@@ -15,19 +16,11 @@ import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.listener.ClientPort;
 import io.argosy.server.listener.SecondProtocol;
 import io.argosy.server.listener.ServerTls;
-import io.argosy.server.remoting.AllProducers;
 import io.argosy.server.remoting.ClassicClients;
-import io.argosy.server.remoting.HostResolver;
-import io.argosy.server.remoting.MessageFinder;
-import io.argosy.server.remoting.ProducerGate;
-import io.argosy.server.remoting.QueueEnds;
-import io.argosy.server.remoting.Tickets;
-import io.argosy.server.remoting.TopicNumbers;
 import io.argosy.server.rocketmq.Admission;
 import io.argosy.server.rocketmq.ClientPlane;
 import io.argosy.server.rocketmq.LocalCalls;
 import io.argosy.server.session.Later;
-import io.argosy.server.session.ProducerStreams;
 import io.argosy.server.session.RefusedClients;
 import io.argosy.server.session.SettingsAnswer;
 import io.argosy.server.session.TelemetryStreams;
@@ -55,7 +48,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.ToIntFunction;
 
 /**
  * Everything a broker does for official clients, wired: put {@link #relayService} on the guarded peer port, then
@@ -109,29 +101,13 @@ public final class ClientPlaneServer implements AutoCloseable {
             InstantSource clock,
             CatchUp catchUp,
             BooleanSupplier othersMayLead,
-            Optional<Classic> classic,
+            Optional<RemotingHandlers.Parts> classic,
             List<StreamService> moreServices) {
         public Parts {
             leaderCalls = Map.copyOf(leaderCalls);
             moreServices = List.copyOf(moreServices);
         }
     }
-
-    /**
-     * What classic clients ask beside the calls of official ones.
-     *
-     * @param closed why they are not taken yet; empty if they are
-     */
-    public record Classic(
-            ReplicaId self,
-            QueueEnds ends,
-            Tickets tickets,
-            TopicNumbers topicNumbers,
-            MessageFinder finder,
-            ToIntFunction<String> attempts,
-            Supplier<ServerServiceDefinition> operators,
-            Supplier<Optional<String>> closed,
-            ProducerGate producerGate) {}
 
     public ClientPlaneServer(Parts parts) {
         Timers timers = parts.timers();
@@ -167,34 +143,21 @@ public final class ClientPlaneServer implements AutoCloseable {
                 new RelayedTransactionEnds(new OtherGroupsCalls(parts.routes(), onward, passed, router)), telemetry);
         ServerServiceDefinition own = calls.service(new CallsGrpc.CallsImplBase() {}, router);
         ClusterView cluster = new ClusterView(parts.routes());
-        Optional<ClassicClients> classic = parts.classic()
-                .map(their -> new ClassicClients(
-                        new ClassicClients.Parts(
-                                their.self().value(),
-                                List.of(messaging, own, calls.service(new ClassicGrpc.ClassicImplBase() {}, router)),
-                                parts.routes(),
-                                parts.namespaces(),
-                                parts.rights(),
-                                their.ends(),
-                                their.tickets(),
-                                their.finder(),
-                                their.attempts(),
-                                their.operators(),
-                                their.closed(),
-                                parts.clock(),
-                                their.topicNumbers(),
-                                HostResolver.SYSTEM),
-                        their.producerGate()));
+        ClassicClients.Parts server = new ClassicClients.Parts(
+                List.of(messaging, own, calls.service(new ClassicGrpc.ClassicImplBase() {}, router)),
+                parts.routes(),
+                parts.namespaces(),
+                parts.rights(),
+                parts.clock());
+        Optional<RemotingHandlers> classic = parts.classic().map(broker -> new RemotingHandlers(server, broker));
         questions = new ProducerQuestions(
-                classic.<ProducerStreams>map(clients -> new AllProducers(telemetry, clients))
-                        .orElse(telemetry),
-                timers);
+                classic.map(remoting -> remoting.producers(telemetry)).orElse(telemetry), timers);
         relayService = new RelayService(parts, refused, questions);
         askedProducers = new AskedProducers(parts.leadership(), questions, this::link, timers);
         listener = new ClientListener(
                 parts.listen(),
                 address -> server(
-                        address, parts, classic.map(SecondProtocol.class::cast), List.of(messaging, own), cluster),
+                        address, parts, classic.map(RemotingHandlers::protocol), List.of(messaging, own), cluster),
                 parts.leadership(),
                 parts.catchUp(),
                 parts.othersMayLead(),

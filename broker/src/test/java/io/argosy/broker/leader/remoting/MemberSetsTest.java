@@ -32,7 +32,6 @@ import io.argosy.proto.v2.FilterType;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SystemProperties;
-import io.argosy.server.remoting.FilterSummaries;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;

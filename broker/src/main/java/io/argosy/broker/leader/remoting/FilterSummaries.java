@@ -1,0 +1,54 @@
+package io.argosy.broker.leader.remoting;
+
+import io.argosy.proto.v1.FilterSummary;
+import io.argosy.proto.v2.FilterExpression;
+import io.argosy.proto.v2.FilterType;
+import java.util.Arrays;
+import java.util.List;
+
+/** Reduces a consumer's filter to the bounded form in which the leader compares it with those of other members. */
+public final class FilterSummaries {
+
+    /** Matches every message. */
+    public static final FilterSummary ALL = summary("*", false).build();
+
+    /** A filter with more tags is compared as if it could match any tag. */
+    private static final int TAGS_MAX = 64;
+
+    private static final int TEXT_CHARS_MAX = 200;
+
+    private FilterSummaries() {}
+
+    /** Tag filters that differ only in order or spacing have equal summaries. */
+    public static FilterSummary of(FilterExpression filter) {
+        if (filter.getType() == FilterType.SQL) {
+            return summary(filter.getExpression().strip(), true).build();
+        }
+        List<String> tags = Arrays.stream(filter.getExpression().split("\\|\\|", -1))
+                .map(String::strip)
+                .filter(tag -> !tag.isEmpty())
+                .distinct()
+                .sorted()
+                .toList();
+        if (tags.isEmpty() || tags.contains("*")) {
+            return ALL;
+        }
+        FilterSummary.Builder summary = summary(String.join(" || ", tags), false);
+        if (tags.size() <= TAGS_MAX) {
+            tags.stream().mapToInt(String::hashCode).sorted().forEach(summary::addTagHashes);
+        }
+        return summary.build();
+    }
+
+    /** Returns whether the text of the summary is only the beginning of the filter. */
+    public static boolean isShortened(FilterSummary summary) {
+        return summary.getText().length() > TEXT_CHARS_MAX;
+    }
+
+    private static FilterSummary.Builder summary(String text, boolean sql) {
+        return FilterSummary.newBuilder()
+                .setText(text.length() <= TEXT_CHARS_MAX ? text : text.substring(0, TEXT_CHARS_MAX) + "...")
+                .setSql(sql)
+                .setHash(text.hashCode());
+    }
+}

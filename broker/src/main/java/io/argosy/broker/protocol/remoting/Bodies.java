@@ -1,0 +1,61 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.github.luben.zstd.ZstdInputStream;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Optional;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.InflaterInputStream;
+import net.jpountz.lz4.LZ4FrameInputStream;
+
+/** Opens compressed bodies: stored ones are plain, for all kinds of clients. */
+final class Bodies {
+
+    /** Of system flags. */
+    static final int COMPRESSED = 1;
+
+    private static final int CODEC_SHIFT = 8;
+    private static final int CODEC_MASK = 7;
+    private static final int LZ4 = 1;
+    private static final int ZSTD = 2;
+
+    /** What official clients may have compressed: they look at the length before that. */
+    static final int OPENED_BYTES_MAX = 16 << 20;
+
+    private Bodies() {}
+
+    /**
+     * Decompresses the body of a message that a remoting client sent.
+     *
+     * @return at most one byte more than {@code bytesMax}
+     * @throws IOException if the body is corrupt
+     */
+    static ByteString decompress(ByteString body, int systemFlag, int bytesMax) throws IOException {
+        int codec = systemFlag >>> CODEC_SHIFT & CODEC_MASK;
+        try (InputStream in = switch (codec) {
+            case LZ4 -> new LZ4FrameInputStream(body.newInput());
+            case ZSTD -> new ZstdInputStream(body.newInput());
+            default -> new InflaterInputStream(body.newInput());
+        }) {
+            return UnsafeByteOperations.unsafeWrap(in.readNBytes(bytesMax + 1));
+        } catch (RuntimeException e) {
+            throw new IOException(e.getMessage(), e); // The LZ4 library reports an invalid frame header in this way.
+        }
+    }
+
+    /**
+     * The body of a message that an official client compressed.
+     *
+     * @param bytesMax how much is wanted of it; there is one byte more if that is not all
+     * @return empty if it cannot be opened
+     */
+    static Optional<ByteString> gzipped(ByteString body, int bytesMax) {
+        try (InputStream in = new GZIPInputStream(body.newInput())) {
+            return Optional.of(UnsafeByteOperations.unsafeWrap(in.readNBytes(bytesMax + 1)));
+        } catch (IOException e) {
+            return Optional.empty(); // The consumer gets it as it was sent.
+        }
+    }
+}

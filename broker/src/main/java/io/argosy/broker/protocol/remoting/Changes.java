@@ -1,0 +1,292 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.MessageLite;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.AlterTopicResponse;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.ConfigureGroupResponse;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.CreateTopicResponse;
+import io.argosy.proto.v1.DeleteGroupRequest;
+import io.argosy.proto.v1.DeleteGroupResponse;
+import io.argosy.proto.v1.DeleteTopicRequest;
+import io.argosy.proto.v1.DeleteTopicResponse;
+import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.proto.v1.SeekGroupResponse;
+import io.argosy.proto.v1.SoughtQueue;
+import io.argosy.proto.v1.TopicPermission;
+import io.argosy.proto.v1.TopicType;
+import io.argosy.server.remoting.GoClient;
+import io.argosy.server.remoting.Json;
+import io.argosy.server.remoting.Request;
+import io.argosy.server.remoting.Result;
+import io.argosy.wire.name.ResourceNames;
+import io.grpc.MethodDescriptor;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** What {@code mqadmin} and the dashboard change: operators' calls, which need a user of the cluster and its rights. */
+final class Changes {
+
+    /** The group ends a pause by itself; nobody waits for that. */
+    private static final long ENDLESS_MILLIS = Duration.ofDays(3650).toMillis();
+
+    /** As clients and tools have it if nobody says anything else. */
+    private static final int RETRIES = 16;
+
+    private final Tools tools;
+    private final BooleanSupplier leads;
+
+    /** @param leads whether this replica does: tools send some requests to all of them */
+    Changes(Tools tools, BooleanSupplier leads) {
+        this.tools = tools;
+        this.leads = leads;
+    }
+
+    // ---- topics ----
+
+    /** Creates it, or changes the one that there is. */
+    void topic(Request request) {
+        String name = request.text("topic");
+        int queues = queueCount(request);
+        TopicPermission permission = permission((int) request.numberOr("perm", 6));
+        TopicType type = type(request.textOr("attributes", ""));
+        change(
+                request,
+                AdminGrpc.getCreateTopicMethod(),
+                CreateTopicRequest.newBuilder()
+                        .setName(name)
+                        .setQueueCount(queues)
+                        .setType(type)
+                        .build(),
+                CreateTopicResponse::getStatus,
+                AdminCode.ADMIN_CODE_ALREADY_EXISTS,
+                created -> {
+                    boolean isNew = created.getStatus().getCode() == AdminCode.ADMIN_CODE_OK;
+                    if (isNew && permission == TopicPermission.TOPIC_PERMISSION_READ_WRITE) {
+                        request.done(Map.of());
+                        return;
+                    }
+                    change(
+                            request,
+                            AdminGrpc.getAlterTopicMethod(),
+                            AlterTopicRequest.newBuilder()
+                                    .setName(name)
+                                    .setQueueCount(isNew ? 0 : queues)
+                                    .setPermission(permission)
+                                    .setType(type)
+                                    .build(),
+                            AlterTopicResponse::getStatus,
+                            AdminCode.ADMIN_CODE_OK,
+                            altered -> request.done(Map.of()));
+                });
+    }
+
+    private static int queueCount(Request request) {
+        long read = request.numberOr("readQueueNums", 0);
+        long write = request.numberOr("writeQueueNums", 0);
+        if (read != write) {
+            throw new Result.Refused(
+                    Result.ILLEGAL,
+                    "the read queue count (" + read + ") and the write queue count (" + write + ") must be equal:"
+                            + " pass the same number to -r and -w. Queues cannot be removed. To use fewer, move"
+                            + " producers to a new topic; to stop all writes, use -p 4");
+        }
+        return (int) read;
+    }
+
+    /**
+     * @param attributes such as {@code +message.type=FIFO}, with commas; topics of type normal take all other kinds of
+     *     messages
+     */
+    private static TopicType type(String attributes) {
+        String named = '+' + Tools.TYPE + '=';
+        return Arrays.stream(attributes.split(",", -1))
+                .filter(attribute -> attribute.startsWith(named))
+                .map(type -> type.equals(named + "FIFO") ? TopicType.TOPIC_TYPE_FIFO : TopicType.TOPIC_TYPE_NORMAL)
+                .findFirst()
+                .orElse(TopicType.TOPIC_TYPE_UNSPECIFIED);
+    }
+
+    private static TopicPermission permission(int bits) {
+        return switch (bits & 6) {
+            case 6 -> TopicPermission.TOPIC_PERMISSION_READ_WRITE;
+            case 4 -> TopicPermission.TOPIC_PERMISSION_READ;
+            case 2 -> TopicPermission.TOPIC_PERMISSION_WRITE;
+            default -> TopicPermission.TOPIC_PERMISSION_NONE;
+        };
+    }
+
+    void deleteTopic(Request request) {
+        String name = request.text("topic");
+        // Tools delete a group's retry and dead-letter topics, which may never have existed. A Go client would see
+        // "not found" as a timeout.
+        boolean mayBeMissing = GoClient.sent(request.frame)
+                || name.startsWith(ResourceNames.RETRY_PREFIX)
+                || name.startsWith(ResourceNames.DEAD_LETTER_PREFIX);
+        change(
+                request,
+                AdminGrpc.getDeleteTopicMethod(),
+                DeleteTopicRequest.newBuilder().setName(name).build(),
+                DeleteTopicResponse::getStatus,
+                mayBeMissing ? AdminCode.ADMIN_CODE_NOT_FOUND : AdminCode.ADMIN_CODE_OK,
+                deleted -> request.done(Map.of()));
+    }
+
+    // ---- consumer groups ----
+
+    /** Tools always send all settings. */
+    void group(Request request) {
+        Json settings = request.body();
+        int retries = (int) settings.number("retryMaxTimes");
+        if (settings.text("retryQueueNums").isPresent() && settings.number("retryQueueNums") < 1) {
+            throw new Result.Refused(
+                    Result.ILLEGAL,
+                    "retryQueueNums must be at least 1: to disable retries, set retryMaxTimes to 0 (-r 0)");
+        }
+        boolean isPaused = !settings.flag("consumeEnable");
+        ConfigureGroupRequest.Builder group = ConfigureGroupRequest.newBuilder()
+                .setName(settings.text("groupName").orElse(""))
+                .setAttempts(retries == RETRIES ? 0 : retries + 1)
+                .setPauseMillis(isPaused ? ENDLESS_MILLIS : 0)
+                .setPauseReason(isPaused ? "mqadmin updateSubGroup" : "");
+        GroupRetryPolicies.delays(settings.object("groupRetryPolicy")).ifPresent(group::setDelays);
+        configure(request, group.setCreate(true), AdminCode.ADMIN_CODE_ALREADY_EXISTS, created -> {
+            if (created.getStatus().getCode() == AdminCode.ADMIN_CODE_OK) {
+                request.done(Map.of());
+            } else {
+                configure(
+                        request, group.setCreate(false), AdminCode.ADMIN_CODE_OK, configured -> request.done(Map.of()));
+            }
+        });
+    }
+
+    private static void configure(
+            Request request,
+            ConfigureGroupRequest.Builder group,
+            AdminCode also,
+            Consumer<ConfigureGroupResponse> done) {
+        change(
+                request,
+                AdminGrpc.getConfigureGroupMethod(),
+                group.build(),
+                ConfigureGroupResponse::getStatus,
+                also,
+                done);
+    }
+
+    /** The dashboard deletes it under each name of the broker group. */
+    void deleteGroup(Request request) {
+        change(
+                request,
+                AdminGrpc.getDeleteGroupMethod(),
+                DeleteGroupRequest.newBuilder()
+                        .setName(request.text("groupName"))
+                        .build(),
+                DeleteGroupResponse::getStatus,
+                AdminCode.ADMIN_CODE_NOT_FOUND,
+                deleted -> request.done(Map.of()));
+    }
+
+    /**
+     * Tools send a reset of a whole topic to every replica. Only the leader applies it, because each reset pauses the
+     * consumers for 10 s. They send a reset of one queue to a single replica, which may be a follower.
+     */
+    void seek(Request request) {
+        boolean oneQueue = request.numberOr("queueId", -1) >= 0;
+        SeekGroupRequest.Builder seek = SeekGroupRequest.newBuilder()
+                .setGroup(request.text("group"))
+                .setTopic(request.text("topic"))
+                .setDryRun(!oneQueue && !leads.getAsBoolean());
+        long millis = request.number("timestamp");
+        if (oneQueue) {
+            seek.setQueueId((int) request.number("queueId"));
+        }
+        if (request.numberOr("offset", -1) >= 0) {
+            seek.setOffset(request.number("offset"));
+        } else if (millis < 0) {
+            seek.setEarliest(false);
+        } else {
+            seek.setTimeMillis(millis);
+        }
+        // Tools commit an explicit offset first and never set isForce with it, so the offset is not behind the group.
+        if (!seek.hasOffset() && request.textOr("isForce", "true").equals("false")) {
+            seekBack(request, seek);
+        } else {
+            seek(request, seek, sought -> sought(request, sought));
+        }
+    }
+
+    /** Only queues that come to an earlier message than the group's next one. */
+    private void seekBack(Request request, SeekGroupRequest.Builder seek) {
+        seek(request, seek.clone().setDryRun(true), would -> {
+            List<SoughtQueue> back = would.stream()
+                    .filter(queue -> queue.getToOffset() < queue.getFromOffset())
+                    .toList();
+            if (back.size() == would.size()) {
+                seek(request, seek, sought -> sought(request, sought));
+            } else {
+                seekOneByOne(request, seek, back, 0);
+            }
+        });
+    }
+
+    private void seekOneByOne(Request request, SeekGroupRequest.Builder seek, List<SoughtQueue> queues, int next) {
+        if (next == queues.size()) {
+            sought(request, queues);
+        } else {
+            seek(
+                    request,
+                    seek.setQueueId(queues.get(next).getQueueId()),
+                    sought -> seekOneByOne(request, seek, queues, next + 1));
+        }
+    }
+
+    private void seek(Request request, SeekGroupRequest.Builder seek, Consumer<List<SoughtQueue>> answer) {
+        change(
+                request,
+                AdminGrpc.getSeekGroupMethod(),
+                seek.build(),
+                SeekGroupResponse::getStatus,
+                AdminCode.ADMIN_CODE_OK,
+                sought -> answer.accept(sought.getQueuesList()));
+    }
+
+    private void sought(Request request, List<SoughtQueue> queues) {
+        String topic = request.text("topic");
+        Map<Integer, Long> offsets = new TreeMap<>();
+        queues.forEach(queue -> offsets.put(queue.getQueueId(), queue.getToOffset()));
+        request.done(tools.places(topic, offsets));
+    }
+
+    // ---- what all of these need ----
+
+    /** @param also a code that is fine, too */
+    private static <Q extends MessageLite, A> void change(
+            Request request,
+            MethodDescriptor<Q, A> method,
+            Q question,
+            Function<A, AdminStatus> status,
+            AdminCode also,
+            Consumer<A> done) {
+        Tools.ask(request, method, question, answer -> {
+            AdminStatus how = status.apply(answer);
+            if (how.getCode() == AdminCode.ADMIN_CODE_OK || how.getCode() == also) {
+                request.next(() -> done.accept(answer));
+            } else {
+                request.answer(
+                        how.getCode() == AdminCode.ADMIN_CODE_NO_LEADER ? Result.ERROR : Result.ILLEGAL,
+                        how.getMessage());
+            }
+        });
+    }
+}

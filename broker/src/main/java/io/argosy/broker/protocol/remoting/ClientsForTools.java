@@ -1,0 +1,240 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.ClientInfo;
+import io.argosy.proto.v1.GroupFilter;
+import io.argosy.proto.v1.ListClientsRequest;
+import io.argosy.server.remoting.ClassicKeys;
+import io.argosy.server.remoting.Json;
+import io.argosy.server.remoting.Language;
+import io.argosy.server.remoting.Request;
+import io.argosy.server.remoting.RequestAudit;
+import io.argosy.server.remoting.Result;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Who is connected, for {@code mqadmin} and the dashboard, and what they ask of one consumer. That is passed on to it:
+ * it has a connection to each replica.
+ */
+final class ClientsForTools {
+
+    private final ConnectedClients clients;
+    private final Tools tools;
+    private final Searches searches;
+    private final ClassicKeys keys;
+    private final RequestAudit audit;
+
+    ClientsForTools(ConnectedClients clients, Tools tools, Searches searches, ClassicKeys keys) {
+        this.clients = clients;
+        this.tools = tools;
+        this.searches = searches;
+        this.keys = keys;
+        this.audit = new RequestAudit(keys.audit());
+    }
+
+    // ---- lists ----
+
+    void consumers(Request request) {
+        String group = request.text("consumerGroup");
+        list(request, group, any -> true, living -> {
+            if (living.isEmpty()) {
+                request.answer(Result.NOT_ONLINE, "no consumer of the group " + group + " is connected");
+                return;
+            }
+            Tools.describeGroup(
+                    request,
+                    group,
+                    described -> request.done("{" + connections(living)
+                            + ',' + ConsumerModes.json(described.getRemotingMode()) + ",\"subscriptionTable\":{"
+                            + living.stream()
+                                    .flatMap(client -> client.getTopicsList().stream())
+                                    .distinct()
+                                    .sorted()
+                                    .map(topic -> subscription(topic, described.getFiltersList()))
+                                    .collect(Collectors.joining(","))
+                            + "}}"));
+        });
+    }
+
+    /** Tools have room for one filter of a topic. */
+    private static String subscription(String topic, List<GroupFilter> filters) {
+        GroupFilter filter = filters.stream()
+                .filter(each -> each.getTopic().equals(topic))
+                .findFirst()
+                .orElse(GroupFilter.newBuilder().setExpression("*").build());
+        List<String> tags = filter.getSql() || filter.getExpression().equals("*")
+                ? List.of()
+                : Arrays.stream(filter.getExpression().split("\\|\\|", -1))
+                        .map(String::strip)
+                        .toList();
+        return Json.quoted(topic) + ":{\"expressionType\":\"" + (filter.getSql() ? "SQL92" : "TAG")
+                + "\",\"subString\":" + Json.quoted(filter.getExpression()) + ",\"tagsSet\":" + Json.array(tags)
+                + ",\"topic\":" + Json.quoted(topic) + '}';
+    }
+
+    void producers(Request request) {
+        String group = request.text("producerGroup");
+        String end = Sessions.clientId("", Sessions.producer(group));
+        list(request, "", client -> client.getClientId().endsWith(end), living -> {
+            if (living.isEmpty()) {
+                request.answer(Result.ERROR, "no producer of the group " + group + " is connected");
+            } else {
+                request.done('{' + connections(living) + '}');
+            }
+        });
+    }
+
+    private static String connections(List<ClientInfo> living) {
+        return living.stream()
+                .map(client -> "{\"clientAddr\":" + Json.quoted(client.getAddress()) + ",\"clientId\":"
+                        + Json.quoted(client.getClientId()) + ",\"language\":"
+                        + Json.quoted(Language.name(Language.number(client.getLanguage()))) + ",\"version\":"
+                        + Language.ordinal(client.getVersion()) + '}')
+                .collect(Collectors.joining(",", "\"connectionSet\":[", "]"));
+    }
+
+    /**
+     * The living ones that the operator may know of.
+     *
+     * @param group of consumers; empty for all clients
+     */
+    private static void list(
+            Request request, String group, Predicate<ClientInfo> wanted, Consumer<List<ClientInfo>> answer) {
+        list(request, ListClientsRequest.newBuilder().setGroup(group), wanted, new ArrayList<>(), answer);
+    }
+
+    private static void list(
+            Request request,
+            ListClientsRequest.Builder question,
+            Predicate<ClientInfo> wanted,
+            List<ClientInfo> found,
+            Consumer<List<ClientInfo>> answer) {
+        Tools.ask(request, AdminGrpc.getListClientsMethod(), question.build(), page -> {
+            if (page.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
+                throw new Result.Refused(Result.ERROR, page.getStatus().getMessage());
+            }
+            page.getClientsList().stream()
+                    .filter(client -> client.getLeftMillis() == 0 && wanted.test(client))
+                    .forEach(found::add);
+            if (page.getMore()) {
+                question.setAfter(page.getClients(page.getClientsCount() - 1).getClientId());
+                list(request, question, wanted, found, answer);
+            } else {
+                answer.accept(found);
+            }
+        });
+    }
+
+    // ---- one consumer ----
+
+    /** @param group as the consumer calls it */
+    private record Member(Sessions sessions, String group) {}
+
+    /** Which queues it has, and its settings; with the right to manage its group also what its threads do. */
+    void state(Request request) {
+        boolean threads = request.flag("jstackEnable");
+        if (threads) {
+            checkManages(request, "dump consumer threads");
+        }
+        find(
+                request,
+                member -> passOn(
+                        request,
+                        member,
+                        Map.of(
+                                "consumerGroup", member.group,
+                                "clientId", request.text("clientId"),
+                                "jstackEnable", Boolean.toString(threads)),
+                        ByteString.EMPTY));
+    }
+
+    /** Gives a stored message to its listener once more; the progress of the group stays as it is. */
+    void deliver(Request request) {
+        checkManages(request, "redeliver messages");
+        String id = request.text("msgId");
+        OffsetIds.Location location = searches.locate(request, id)
+                .orElseThrow(() -> new Result.Refused(Result.ILLEGAL, "no message has the offset id " + id));
+        String topic = location.topic();
+        find(request, member -> {
+            String user = member.sessions.user();
+            if (!keys.mayRead(user, request.full(topic))) {
+                throw new Result.Refused(
+                        Result.NO_RIGHT,
+                        "the consumer's user '" + user + "' lacks the permission to subscribe topic:"
+                                + request.textOr("topic", "(that of the message)"));
+            }
+            searches.at(request, topic, location.place(), found -> {
+                if (found.isEmpty()) {
+                    request.answer(Result.NOT_FOUND, "no such message is stored");
+                } else {
+                    audit.redelivered(request, request.full(topic), request.text("consumerGroup"));
+                    passOn(
+                            request,
+                            member,
+                            Map.of("consumerGroup", member.group, "brokerName", tools.brokerName()),
+                            searches.encode(request, topic, found.get(0)));
+                }
+            });
+        });
+    }
+
+    private void checkManages(Request request, String action) {
+        String group = request.text("consumerGroup");
+        if (!keys.mayManage(request.user, group)) {
+            throw audit.denied(
+                    request,
+                    action,
+                    "group:" + group,
+                    "user '" + request.user + "' lacks the permission to manage group:" + group);
+        }
+    }
+
+    /** By its id in the lists, or as it calls itself. */
+    private void find(Request request, Consumer<Member> answer) {
+        String group = request.text("consumerGroup");
+        String id = request.text("clientId");
+        List<String> ids = List.of(id, Sessions.clientId(id, group));
+        if (group.isEmpty()) {
+            throw new Result.Refused(Result.ILLEGAL, "the field consumerGroup is empty");
+        }
+        list(
+                request,
+                group,
+                client -> ids.contains(client.getClientId()),
+                living -> answer.accept(living.stream()
+                        .flatMap(client -> member(client).stream())
+                        .findFirst()
+                        .orElseThrow(() -> new Result.Refused(
+                                Result.NOT_ONLINE,
+                                "no remoting consumer " + id + " of the group " + group + " is connected here"))));
+    }
+
+    private Optional<Member> member(ClientInfo client) {
+        return clients.byName.values().stream()
+                .filter(sessions ->
+                        client.getUser().isEmpty() || client.getUser().equals(sessions.user()))
+                .flatMap(sessions ->
+                        sessions.groupOf(client.getClientId()).stream().map(group -> new Member(sessions, group)))
+                .findFirst();
+    }
+
+    private static void passOn(Request request, Member member, Map<String, String> fields, ByteString body) {
+        if (!member.sessions.connection.takesMore()) {
+            request.answer(Result.BUSY, "the consumer has not read earlier responses, try again");
+            return;
+        }
+        member.sessions.connection.ask(request.frame.code(), fields, body, answer -> {
+            request.holds(answer.body().size());
+            request.answer(answer.code(), answer.remark(), Map.of(), answer.body());
+        });
+    }
+}

@@ -1,0 +1,228 @@
+package io.argosy.broker.protocol.remoting;
+
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.DescribeReplicaRequest;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.FlushMode;
+import io.argosy.proto.v1.GroupFigures;
+import io.argosy.proto.v1.GroupQueueInfo;
+import io.argosy.proto.v1.QueueInfo;
+import io.argosy.proto.v1.TopicFigures;
+import io.argosy.server.remoting.Json;
+import io.argosy.server.remoting.Request;
+import io.argosy.server.remoting.Result;
+import io.argosy.server.remoting.Routes;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * Figures for {@code mqadmin} and the dashboard: of a replica, of a topic, of a consumer group. Only the leader counts
+ * messages, because tools ask each name of a route and add the answers up.
+ */
+final class Figures {
+
+    private final Tools tools;
+    private final BooleanSupplier leads;
+    private final InstantSource clock;
+    private final Rates rates = new Rates();
+
+    Figures(Tools tools, BooleanSupplier leads, InstantSource clock) {
+        this.tools = tools;
+        this.leads = leads;
+        this.clock = clock;
+    }
+
+    private Rates.Count look(String name, long count) {
+        // A replica that has come to lead begins to count now.
+        return leads.getAsBoolean()
+                ? rates.look(name, count, clock.millis())
+                : new Rates().look(name, 0, clock.millis());
+    }
+
+    // ---- replicas ----
+
+    /** What a replica is, as text of properties. */
+    void configuration(Request request) {
+        describeReplica(
+                request,
+                state -> request.done(String.join(
+                        "\n",
+                        "brokerClusterName=" + Routes.CLUSTER,
+                        "brokerName=" + state.getGroupName(),
+                        "brokerId=" + state.getReplicaId(),
+                        "brokerRole=" + state.getRole(),
+                        "flushDiskType=" + (state.getFlush() == FlushMode.FLUSH_MODE_ASYNC ? "ASYNC" : "SYNC")
+                                + "_FLUSH")));
+    }
+
+    void replica(Request request) {
+        describeReplica(request, state -> {
+            if (!leads.getAsBoolean()) {
+                replica(request, state, 0, 0);
+                return;
+            }
+            Tools.listTopics(
+                    request,
+                    true,
+                    topics -> Tools.listGroups(
+                            request,
+                            true,
+                            groups -> replica(
+                                    request,
+                                    state,
+                                    topics.getFiguresList().stream()
+                                            .mapToLong(TopicFigures::getWritten)
+                                            .sum(),
+                                    groups.getFiguresList().stream()
+                                            .mapToLong(GroupFigures::getDone)
+                                            .sum())));
+        });
+    }
+
+    private void replica(Request request, DescribeReplicaResponse state, long written, long done) {
+        Map<String, String> table = new LinkedHashMap<>();
+        table.put("brokerVersionDesc", "argosy-" + state.getVersion());
+        table.put("role", state.getRole());
+        // Lists hold what the user may see.
+        traffic(table, look("in " + request.user, written), "msgPutTotal", "putTps");
+        traffic(
+                table,
+                look("out " + request.user, done),
+                "msgGetTotal",
+                "getTotalTps",
+                "getTransferredTps",
+                "getTransferedTps");
+        // Tools insist on these; Argosy has no such queues and no such lock.
+        for (String number : List.of(
+                "sendThreadPoolQueueSize",
+                "pullThreadPoolQueueSize",
+                "sendThreadPoolQueueHeadWaitTimeMills",
+                "pullThreadPoolQueueHeadWaitTimeMills",
+                "pageCacheLockTimeMills")) {
+            table.put(number, "0");
+        }
+        table.put("earliestMessageTimeStamp", "");
+        double used = state.getDiskBytes() == 0 ? 0 : 1 - (double) state.getDiskFreeBytes() / state.getDiskBytes();
+        table.put("commitLogDiskRatio", String.format(Locale.ROOT, "%.4f", used));
+        request.done(table.entrySet().stream()
+                .map(entry -> Json.quoted(entry.getKey()) + ':' + Json.quoted(entry.getValue()))
+                .collect(Collectors.joining(",", "{\"table\":{", "}}")));
+    }
+
+    private void traffic(Map<String, String> table, Rates.Count count, String total, String... rateNames) {
+        String rate = decimal(count.perSecond());
+        for (String name : rateNames) {
+            table.put(name, rate + ' ' + rate + ' ' + rate); // Tools expect those of three spans of time.
+        }
+        ZonedDateTime midnight = clock.instant().atZone(ZoneId.systemDefault()).truncatedTo(ChronoUnit.DAYS);
+        table.put(total + "YesterdayMorning", at(count, midnight.minusDays(1)));
+        table.put(total + "TodayMorning", at(count, midnight));
+        table.put(total + "TodayNow", Long.toString(count.now()));
+    }
+
+    private static String at(Rates.Count count, ZonedDateTime time) {
+        return Long.toString(count.at(time.toInstant().toEpochMilli()));
+    }
+
+    private static void describeReplica(Request request, Consumer<DescribeReplicaResponse> answer) {
+        Tools.ask(request, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance(), answer);
+    }
+
+    // ---- topics and groups ----
+
+    /** How many messages come to a topic, or a group finishes of it. */
+    void rate(Request request) {
+        String key = request.text("statsKey");
+        int at = key.indexOf('@');
+        String kind = request.text("statsName");
+        if (kind.equals("TOPIC_PUT_NUMS")) {
+            Tools.describeTopic(
+                    request,
+                    key,
+                    topic -> rate(
+                            request,
+                            look(
+                                    "topic " + key,
+                                    topic.getQueuesList().stream()
+                                            .mapToLong(QueueInfo::getMaxOffset)
+                                            .sum())));
+        } else if (kind.equals("GROUP_GET_NUMS") && at > 0) {
+            String topic = key.substring(0, at);
+            String group = key.substring(at + 1);
+            queues(request, group, topic, queues -> rate(request, done(group, topic, queues)));
+        } else {
+            request.answer(Result.ERROR, "Argosy does not count " + kind + " for tools: see its metrics");
+        }
+    }
+
+    private void rate(Request request, Rates.Count count) {
+        double perSecond = count.perSecond();
+        request.done("{\"statsMinute\":" + item(Math.round(perSecond * 60), perSecond) + ",\"statsHour\":"
+                + item(count, Duration.ofHours(1)) + ",\"statsDay\":" + item(count, Duration.ofDays(1)) + '}');
+    }
+
+    private String item(Rates.Count count, Duration span) {
+        long sum = count.now() - count.at(clock.millis() - span.toMillis());
+        return item(sum, (double) sum / span.toSeconds());
+    }
+
+    private static String item(long sum, double perSecond) {
+        return "{\"avgpt\":0.0,\"sum\":" + sum + ",\"tps\":" + decimal(perSecond) + '}';
+    }
+
+    /** How far a consumer group is. */
+    void progress(Request request) {
+        String group = request.text("consumerGroup");
+        String topic = request.textOr("topic", "");
+        queues(
+                request,
+                group,
+                topic,
+                queues -> request.done("{\"consumeTps\":"
+                        + decimal(done(group, topic, queues).perSecond()) + ",\"offsetTable\":{"
+                        + queues.stream().map(this::progress).collect(Collectors.joining(",")) + "}}"));
+    }
+
+    private String progress(GroupQueueInfo queue) {
+        // Tools show the difference from the consumer offset as messages in flight.
+        long pulled = Math.max(queue.getPulledOffset(), done(queue) + queue.getInFlight());
+        return tools.queue(queue.getTopic(), queue.getQueueId()) + ":{\"brokerOffset\":" + queue.getMaxOffset()
+                + ",\"consumerOffset\":" + done(queue) + ",\"lastTimestamp\":" + queue.getLastConsumedMillis()
+                + ",\"pullOffset\":" + Math.min(pulled, queue.getMaxOffset()) + '}';
+    }
+
+    /** @param topic empty for all of the group */
+    private static void queues(Request request, String group, String topic, Consumer<List<GroupQueueInfo>> answer) {
+        Tools.describeGroup(
+                request,
+                group,
+                described -> answer.accept(described.getQueuesList().stream()
+                        .filter(queue -> topic.isEmpty() || topic.equals(queue.getTopic()))
+                        .toList()));
+    }
+
+    private Rates.Count done(String group, String topic, List<GroupQueueInfo> queues) {
+        // Names that stand for nothing must not push out the others.
+        return look(
+                queues.isEmpty() ? "" : "group " + group + ' ' + topic,
+                queues.stream().mapToLong(Figures::done).sum());
+    }
+
+    private static long done(GroupQueueInfo queue) {
+        return queue.getMaxOffset() - queue.getLag();
+    }
+
+    private static String decimal(double number) {
+        return String.format(Locale.ROOT, "%.2f", number);
+    }
+}

@@ -1,0 +1,29 @@
+package io.argosy.broker.protocol.remoting;
+
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Resolves host names without blocking the caller. Any thread. */
+@FunctionalInterface
+public interface HostResolver {
+
+    /** The resolver of the operating system, on a new thread for each lookup: callers must cache the result. */
+    HostResolver SYSTEM = host -> CompletableFuture.supplyAsync(() -> lookUp(host), task -> {
+        Thread thread = new Thread(task, "host-resolver");
+        thread.setDaemon(true);
+        thread.start();
+    });
+
+    /** The addresses of the host; none if the name is unknown. */
+    CompletableFuture<List<InetAddress>> resolve(String host);
+
+    private static List<InetAddress> lookUp(String host) {
+        try {
+            return List.of(InetAddress.getAllByName(host));
+        } catch (UnknownHostException e) {
+            return List.of();
+        }
+    }
+}

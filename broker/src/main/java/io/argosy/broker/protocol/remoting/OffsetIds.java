@@ -1,0 +1,199 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.remoting.TopicNumbers;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.SendResultEntry;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.server.remoting.ClassicConnection;
+import io.argosy.server.remoting.EndTransactionHandler;
+import io.argosy.server.remoting.Language;
+import io.argosy.server.remoting.Request;
+import io.argosy.wire.batch.RecallHandles;
+import io.argosy.wire.name.Namespaces;
+import java.net.InetSocketAddress;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+/**
+ * Offset message IDs: the {@link StoreHost} (16 hex digits, or 40 with IPv6) and a position (16). Clients treat the
+ * position as an offset in the commit log, and return it to identify a message (docs/adr/0029). It has one of three layouts:
+ *
+ * <pre>
+ * bit 62   bits 46 to 61     bits 0 to 45
+ * 1        topic number      queue (10), offset (36)   a message in a queue
+ * 1        1111, then the ticket (58)                  a delayed or half message, which has no offset yet
+ * 0 or 1   queue             offset                    a {@link Place}, without a topic
+ * </pre>
+ *
+ * The third layout is for numbers that do not fit the first, and is that of earlier versions. It sets bit 62 only for a
+ * retry topic, where clients know only queue 0, so the layouts do not overlap. Any thread.
+ */
+final class OffsetIds {
+
+    private static final Pattern TEXT = Pattern.compile("\\p{XDigit}{32}|\\p{XDigit}{56}");
+    private static final int POSITION_DIGITS = 16;
+    private static final HexFormat HEX = HexFormat.of().withUpperCase();
+
+    private static final int OFFSET_BITS = 36;
+    private static final int QUEUE_BITS = 10;
+    private static final int TOPIC_SHIFT = QUEUE_BITS + OFFSET_BITS;
+    private static final long WITH_TOPIC = 1L << 62;
+
+    /** The two halves of an ID. */
+    record Id(HostAddress host, long position) {
+
+        /** Empty unless the text has the form of an offset ID. IDs that producers generate may have it, too. */
+        static Optional<Id> parse(String text) {
+            if (!TEXT.matcher(text).matches()) {
+                return Optional.empty();
+            }
+            int hostDigits = text.length() - POSITION_DIGITS;
+            return Optional.of(new Id(
+                    new HostAddress(ByteString.copyFrom(HEX.parseHex(text, 0, hostDigits))),
+                    HexFormat.fromHexDigitsToLong(text, hostDigits, text.length())));
+        }
+
+        String text() {
+            return HEX.formatHex(host.bytes().toByteArray()) + HEX.toHexDigits(position);
+        }
+    }
+
+    /**
+     * Where a message is stored.
+     *
+     * @param topic as the client calls it
+     */
+    record Location(String topic, Place place) {}
+
+    private final TopicNumbers topics;
+    private final StoreHost storeHost;
+
+    OffsetIds(TopicNumbers topics, StoreHost storeHost) {
+        this.topics = topics;
+        this.storeHost = storeHost;
+    }
+
+    // ---- creating ----
+
+    private HostAddress host(Request request) {
+        return host(request.connection, Language.supportsIpv6Hosts(request.frame.language(), request.frame.version()));
+    }
+
+    /** The advertised address if the client can use it; else the address at which the client has reached this replica. */
+    private HostAddress host(ClassicConnection connection, boolean supportsIpv6) {
+        Predicate<HostAddress> usable = address -> supportsIpv6 || !address.isIpv6();
+        return storeHost
+                .advertised()
+                .filter(usable)
+                .or(() -> Optional.of(localHost(connection)).filter(usable))
+                .orElse(HostAddress.NONE);
+    }
+
+    private static HostAddress localHost(ClassicConnection connection) {
+        return connection.localAddress() instanceof InetSocketAddress local
+                ? HostAddress.of(local.getAddress(), local.getPort())
+                : HostAddress.NONE;
+    }
+
+    /** The ID of a stored message. */
+    Id of(Request request, String topic, Message message) {
+        SystemProperties system = message.getSystemProperties();
+        Place place = new Place(StoredForm.isRetry(topic), system.getQueueId(), system.getQueueOffset());
+        return new Id(host(request), issuedPosition(topics.numberOf(request.full(topic)), place));
+    }
+
+    /**
+     * The ID of a message that was just sent, unless it is a half message. The leader reports the topic number, because
+     * this replica may not yet know a topic that the message has created.
+     */
+    Id ofSent(Request request, String topic, int queueId, SendResultEntry entry) {
+        if (!entry.getRecallHandle().isEmpty()) {
+            return ofPending(request, RecallHandles.ticket(entry.getRecallHandle()));
+        }
+        List<Long> told =
+                entry.getUnknownFields().getField(StoredForm.OWN_FIELD).getVarintList();
+        int topicNumber = told.size() < 2 ? TopicNumbers.UNKNOWN : told.get(1).intValue();
+        return new Id(
+                host(request),
+                issuedPosition(topicNumber, new Place(StoredForm.isRetry(topic), queueId, entry.getOffset())));
+    }
+
+    /** The ID of a delayed or half message. It finds no message. */
+    Id ofPending(Request request, long ticket) {
+        return new Id(host(request), issuedPosition(ticket));
+    }
+
+    /** The ID of a half message in a transaction status check, in a form that every client can decode. */
+    Id ofChecked(ClassicConnection producer, long ticket) {
+        return new Id(host(producer, false), issuedPosition(ticket));
+    }
+
+    /** During a rolling upgrade, a client may return the position to a replica that knows only the third layout. */
+    long issuedPosition(int topicNumber, Place place) {
+        return topics.areEnabled() ? position(topicNumber, place) : place.encode();
+    }
+
+    /** The same for a ticket, which such a replica expects without a mark. */
+    long issuedPosition(long ticket) {
+        return topics.areEnabled() ? EndTransactionHandler.pendingPosition(ticket) : ticket;
+    }
+
+    static long position(int topicNumber, Place place) {
+        boolean fits = topicNumber != TopicNumbers.UNKNOWN
+                && place.queueId() >>> QUEUE_BITS == 0
+                && place.offset() >>> OFFSET_BITS == 0;
+        return fits
+                ? WITH_TOPIC
+                        | (long) topicNumber << TOPIC_SHIFT
+                        | (long) place.queueId() << OFFSET_BITS
+                        | place.offset()
+                : place.encode();
+    }
+
+    // ---- resolving ----
+
+    /** Whether the position identifies its message without the name of a topic. */
+    static boolean isComplete(long position) {
+        return position >>> TOPIC_SHIFT > WITH_TOPIC >>> TOPIC_SHIFT;
+    }
+
+    /**
+     * Where the position leads; empty if it cannot lead to a message that is stored here.
+     *
+     * @param named the topic for a position that has none; empty if the request names no topic
+     */
+    Optional<Location> locate(Request request, long position, String named) {
+        if (!isComplete(position)) {
+            Place place = Place.decode(position);
+            return named.isEmpty() || place.retry() != StoredForm.isRetry(named)
+                    ? Optional.empty()
+                    : Optional.of(new Location(named, place));
+        }
+        long topicNumber = (position - WITH_TOPIC) >>> TOPIC_SHIFT;
+        if (topicNumber > TopicNumbers.MAX) {
+            return Optional.empty();
+        }
+        String namespace = request.isolatedNamespace();
+        return topics.topicOf((int) topicNumber)
+                .filter(full -> request.full(full).equals(full)) // Not a topic outside the client's namespace.
+                .map(full -> new Location(
+                        Namespaces.strip(namespace, full),
+                        new Place(
+                                StoredForm.isRetry(full),
+                                (int) (position >>> OFFSET_BITS) & ((1 << QUEUE_BITS) - 1),
+                                position & ((1L << OFFSET_BITS) - 1))));
+    }
+
+    /** The same for an ID. Only its host distinguishes one without a topic from an ID that a producer generated. */
+    Optional<Location> locate(Request request, Id id, String named) {
+        boolean isOurs = isComplete(id.position)
+                || id.host.equals(HostAddress.NONE)
+                || id.host.equals(localHost(request.connection))
+                || id.host.equals(host(request));
+        return isOurs ? locate(request, id.position, named) : Optional.empty();
+    }
+}

@@ -1,0 +1,510 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Duration;
+import com.google.protobuf.Timestamp;
+import com.google.protobuf.UnknownFieldSet.Field;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.FilterExpression;
+import io.argosy.proto.v2.GetOffsetRequest;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageQueue;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.PullMessageRequest;
+import io.argosy.proto.v2.PullMessageResponse;
+import io.argosy.proto.v2.QueryOffsetPolicy;
+import io.argosy.proto.v2.QueryOffsetRequest;
+import io.argosy.proto.v2.Status;
+import io.argosy.proto.v2.UpdateOffsetRequest;
+import io.argosy.server.remoting.ClassicConnection;
+import io.argosy.server.remoting.GoClient;
+import io.argosy.server.remoting.Json;
+import io.argosy.server.remoting.Request;
+import io.argosy.server.remoting.Result;
+import io.argosy.server.remoting.Routes;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.Statuses;
+import io.argosy.wire.route.RouteSource;
+import io.argosy.wire.route.RouteSource.Replica;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Messages that classic consumers pull, and their offsets. */
+final class Pulling {
+
+    private static final Logger log = LoggerFactory.getLogger(Pulling.class);
+
+    private static final java.time.Duration PATIENCE = java.time.Duration.ofSeconds(5);
+
+    /** The C++ client waits for 5 s, and then starts at the end of the queue, so the failure must reach it earlier. */
+    private static final java.time.Duration OFFSET_QUERY_TIMEOUT = java.time.Duration.ofSeconds(4);
+
+    /** Clients ask for 15 s. */
+    private static final long WAIT_MILLIS_MAX = TimeUnit.MINUTES.toMillis(10);
+
+    // Of the system flag of a pull.
+    private static final int COMMITS = 1;
+    private static final int MAY_WAIT = 2;
+    private static final int HAS_SUBSCRIPTION = 4;
+
+    /** For a topic that its first message will create; its consumers ask again at once after that. */
+    private static final long ABSENT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** The same for what failed, which has to wait for longer than that anyway. */
+    private static final long NO_RETRIES_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** Keeps a consumer from polling in a tight loop while no replica knows its filter. */
+    private static final long REDIRECT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    private static final String SQL = "SQL92";
+
+    /** The group in whose name a message is looked at if the request has none; it commits nothing. */
+    static final String TOOLS = "TOOLS_CONSUMER";
+
+    private final int self;
+    private final RouteSource routes;
+    private final OffsetIds ids;
+    private final QueueEnds ends;
+    private final InstantSource clock;
+    private final PendingCommits pendingCommits = new PendingCommits();
+
+    Pulling(int self, RouteSource routes, OffsetIds ids, QueueEnds ends, InstantSource clock) {
+        this.clock = clock;
+        this.self = self;
+        this.routes = routes;
+        this.ids = ids;
+        this.ends = ends;
+    }
+
+    // ---- messages ----
+
+    void pull(Request request) {
+        String group = request.text("consumerGroup");
+        String topic = request.text("topic");
+        int queueId = (int) request.number("queueId");
+        long offset = request.number("queueOffset");
+        int flag = (int) request.numberOr("sysFlag", 0);
+        long waitMillis = (flag & MAY_WAIT) == 0
+                ? 0
+                : Math.max(0, Math.min(WAIT_MILLIS_MAX, request.numberOr("suspendTimeoutMillis", 0)));
+        Sessions.of(request).pulled(request, group, topic, queueId);
+        if ((flag & COMMITS) != 0 && request.numberOr("commitOffset", -1) > 0) {
+            Request commit = request.apart(why -> log.debug("an offset was not stored group={} reason={}", group, why));
+            update(commit, group, topic, queueId, request.number("commitOffset"), () -> {});
+        }
+        if (offset < 0) {
+            offset(
+                    request.apart(why -> request.answer(Result.ERROR, why)),
+                    group,
+                    topic,
+                    queueId,
+                    stored -> answer(request, Result.MOVED, topic, queueId, Math.max(0, stored), ByteString.EMPTY));
+            return;
+        }
+        if (needsHeartbeat(request)) {
+            request.connection.later(
+                    REDIRECT_NANOS,
+                    () -> answer(request, Result.NOTHING_YET, topic, queueId, offset, ByteString.EMPTY));
+            return;
+        }
+        PullMessageRequest pull = PullMessageRequest.newBuilder()
+                .setGroup(Request.resource(group))
+                .setMessageQueue(queue(topic, queueId))
+                .setOffset(offset)
+                .setBatchSize((int) Math.max(1, request.numberOr("maxMsgNums", 32)))
+                .setFilterExpression(filter(request, flag, group, topic))
+                .setLongPollingTimeout(Duration.newBuilder()
+                        .setSeconds(waitMillis / 1000)
+                        .setNanos((int) (waitMillis % 1000) * 1_000_000))
+                .setUnknownFields(StoredForm.own(Field.newBuilder().addVarint(1)))
+                .build();
+        request.whenWritten(request.connection.onLeaving(
+                () -> answer(request, Result.NOTHING_YET, topic, queueId, offset, ByteString.EMPTY)));
+        if (request.isAnswered()) {
+            return;
+        }
+        request.callStreaming(
+                MessagingServiceGrpc.getPullMessageMethod(),
+                request.clientId(group),
+                pull,
+                java.time.Duration.ofMillis(waitMillis).plusSeconds(10),
+                answers -> pulled(request, topic, queueId, offset, answers));
+    }
+
+    /**
+     * Returns whether the filter of a pull is unknown until the next heartbeat on its connection. A Go push consumer
+     * labels every pull as a tag filter, and cannot evaluate an SQL filter itself. Its pull is redirected to another
+     * replica, which has normally received a heartbeat.
+     */
+    private static boolean needsHeartbeat(Request request) {
+        String topic = request.text("topic");
+        return GoClient.sent(request.frame)
+                && (request.numberOr("sysFlag", 0) & HAS_SUBSCRIPTION) == 0
+                && !StoredForm.isRetry(topic)
+                && Sessions.of(request)
+                        .wanted(request.text("consumerGroup"), topic)
+                        .isEmpty();
+    }
+
+    /** As the client said in its last heartbeat, or says now. */
+    private FilterExpression filter(Request request, int flag, String group, String topic) {
+        String type = request.textOr("expressionType", "TAG");
+        if ((flag & HAS_SUBSCRIPTION) != 0) {
+            return Sessions.filter(request.textOr("subscription", "*"), type);
+        }
+        Optional<SubscriptionVersions> outdated = Sessions.of(request)
+                .versions(group)
+                .filter(versions -> versions.isOutdated(topic, request.numberOr("subVersion", 0)));
+        // Another member may want other tags, and what it does not want would be passed over here.
+        Optional<FilterExpression> known = type.equals(SQL)
+                ? Sessions.of(request).filter(request, group, topic)
+                : Sessions.of(request).wanted(group, topic);
+        if (known.isEmpty() && type.equals(SQL)) {
+            throw new Result.Refused(
+                    Result.NO_SUBSCRIPTION, "this server has not yet received the group's subscription to the topic");
+        }
+        if (outdated.isPresent() && type.equals(SQL)) {
+            outdated.get().refresh(request.connection, group, topic, known.orElseThrow());
+            throw new Result.Refused(
+                    Result.SUBSCRIPTION_OUTDATED, "this server has not yet received the consumer's latest SQL filter");
+        }
+        // Clients look at tags again by themselves.
+        return known.filter(current -> outdated.isEmpty()).orElseGet(() -> Sessions.filter("*", "TAG"));
+    }
+
+    private void pulled(Request request, String topic, int queueId, long asked, List<PullMessageResponse> answers) {
+        Status status = Statuses.OK;
+        long next = asked;
+        List<ByteString> messages = new ArrayList<>();
+        OpenBodies bodies = new OpenBodies(request);
+        Optional<Long> full = Optional.empty();
+        for (PullMessageResponse answer : answers) {
+            switch (answer.getContentCase()) {
+                case STATUS -> status = answer.getStatus();
+                case NEXT_OFFSET -> next = answer.getNextOffset();
+                case MESSAGE -> {
+                    Optional<Message> open = full.isPresent() ? Optional.empty() : bodies.open(answer.getMessage());
+                    if (open.isPresent()) {
+                        messages.add(StoredForm.read(open.get(), topic, ids.of(request, topic, open.get())));
+                    } else if (full.isEmpty()) {
+                        full = Optional.of(
+                                answer.getMessage().getSystemProperties().getQueueOffset());
+                    }
+                }
+                case CONTENT_NOT_SET -> {}
+            }
+        }
+        if (full.isPresent() && messages.isEmpty()) {
+            request.answer(Result.BUSY, "the broker's response memory is full, try again");
+            return;
+        }
+        next = full.orElse(next);
+        switch (status.getCode()) {
+            case OK -> answer(request, Result.DONE, topic, queueId, next, ByteString.copyFrom(messages));
+            case MESSAGE_NOT_FOUND ->
+                answer(
+                        request,
+                        next > asked ? Result.FILTERED : Result.NOTHING_YET,
+                        topic,
+                        queueId,
+                        next,
+                        ByteString.EMPTY);
+            case OFFSET_NOT_FOUND -> outOfRange(request, topic, queueId, next);
+            case TOPIC_NOT_FOUND -> {
+                if (mayAppear(request, topic)) {
+                    request.connection.later(
+                            StoredForm.isRetry(topic) ? NO_RETRIES_NANOS : ABSENT_NANOS,
+                            () -> answer(request, Result.NOTHING_YET, topic, queueId, asked, ByteString.EMPTY));
+                } else {
+                    request.refuse(status);
+                }
+            }
+            default -> request.refuse(status);
+        }
+    }
+
+    /**
+     * After {@link Result#MOVED}, a broadcast consumer rereads its local file, and gets the same invalid offset or starts
+     * at the end. It follows {@link Result#FILTERED} in either direction. An offset beyond the end comes from a deleted
+     * topic of the same name, so all retained messages are new to the consumer.
+     */
+    private void outOfRange(Request request, String topic, int queueId, long nearest) {
+        if (Sessions.of(request).isBroadcast(request.text("consumerGroup"))) {
+            long first = ends.of(request.full(topic), queueId).min();
+            boolean trimmed = nearest > request.number("queueOffset");
+            answer(
+                    request,
+                    Result.FILTERED,
+                    topic,
+                    queueId,
+                    trimmed ? nearest : Math.min(nearest, first),
+                    ByteString.EMPTY);
+        } else {
+            answer(request, Result.MOVED, topic, queueId, nearest, ByteString.EMPTY);
+        }
+    }
+
+    private boolean mayAppear(Request request, String topic) {
+        String full = request.full(topic);
+        return StoredForm.isRetry(full)
+                || ResourceNames.isDeadLetters(full)
+                || (ResourceNames.creatable(full)
+                        && routes.ownGroups().stream()
+                                .anyMatch(group -> group.autoCreateQueues().isPresent()));
+    }
+
+    private void answer(Request request, int code, String topic, int queueId, long next, ByteString messages) {
+        QueueEnds.Ends now = ends.of(request.full(topic), queueId);
+        Map<String, String> fields = new HashMap<>();
+        fields.put("nextBeginOffset", Long.toString(next));
+        fields.put("minOffset", Long.toString(now.min()));
+        fields.put("maxOffset", Long.toString(Math.max(next, now.max())));
+        fields.put("suggestWhichBrokerId", Integer.toString(turn(request, queueId)));
+        request.answer(code, code == Result.DONE ? "" : "no message", fields, messages);
+    }
+
+    /** The replica to ask next: each has its queues, so that the death of one stops only some of them. */
+    private int turn(Request request, int queueId) {
+        ClassicConnection connection = request.connection;
+        boolean here = !connection.isLeaving() && !needsHeartbeat(request);
+        List<Replica> living = routes.ownGroups().stream()
+                .findFirst()
+                .map(group -> group.replicas().stream()
+                        .filter(replica -> Routes.takes(group, replica) && (here || replica.id() != self))
+                        .toList())
+                .orElse(List.of());
+        if (living.isEmpty()) {
+            return 0;
+        }
+        int turn = living.get(Math.floorMod(queueId, living.size())).id();
+        boolean mayStay = turn != self && living.stream().anyMatch(replica -> replica.id() == self);
+        return mayStay && Sessions.of(request).guests.stay(turn, clock.millis()) ? self : turn;
+    }
+
+    // ---- offsets ----
+
+    private static MessageQueue queue(String topic, int queueId) {
+        return MessageQueue.newBuilder()
+                .setTopic(Request.resource(topic))
+                .setId(queueId)
+                .build();
+    }
+
+    /** Where the group goes on: the answer is an offset, or the certainty that there is none. */
+    void committed(Request request) {
+        pendingCommits.afterCommit(request, () -> readCommitted(request));
+    }
+
+    private void readCommitted(Request request) {
+        String topic = request.text("topic");
+        int queueId = (int) request.number("queueId");
+        offset(request, request.text("consumerGroup"), topic, queueId, stored -> {
+            if (stored >= 0) {
+                request.done(Map.of("offset", Long.toString(stored)));
+            } else {
+                first(request, topic, queueId, "false".equals(request.textOr("setZeroIfNotFound", "")));
+            }
+        });
+    }
+
+    /**
+     * A new group reads all if the queue still has its first message: its consumer may have started together with the
+     * producer.
+     */
+    private void first(Request request, String topic, int queueId, boolean neverZero) {
+        query(request, topic, queueId, QueryOffsetPolicy.BEGINNING, 0, first -> {
+            if (first == 0 && !neverZero) {
+                request.done(Map.of("offset", "0"));
+            } else {
+                request.answer(Result.NOT_FOUND, "the group has no offset in this queue yet");
+            }
+        });
+    }
+
+    /** @param answer gets the offset, or -1 if there is none; any problem is a failure of the request */
+    private void offset(Request request, String group, String topic, int queueId, LongConsumer answer) {
+        request.call(
+                MessagingServiceGrpc.getGetOffsetMethod(),
+                request.clientId(group),
+                GetOffsetRequest.newBuilder()
+                        .setGroup(Request.resource(group))
+                        .setMessageQueue(queue(topic, queueId))
+                        .setUnknownFields(StoredForm.own(Field.newBuilder().addVarint(1)))
+                        .build(),
+                OFFSET_QUERY_TIMEOUT,
+                response -> {
+                    Status status = response.getStatus();
+                    switch (status.getCode()) {
+                        case OK -> answer.accept(response.getOffset());
+                        case OFFSET_NOT_FOUND -> answer.accept(-1);
+                        case TOPIC_NOT_FOUND -> answer.accept(0); // Its first message will be the first one to read.
+                        default -> request.fail(status.getMessage());
+                    }
+                });
+    }
+
+    void update(Request request) {
+        pendingCommits.add(request);
+        update(
+                request,
+                request.text("consumerGroup"),
+                request.text("topic"),
+                (int) request.number("queueId"),
+                request.number("commitOffset"),
+                () -> request.done(Map.of()));
+    }
+
+    private static void update(Request request, String group, String topic, int queueId, long offset, Runnable done) {
+        request.call(
+                MessagingServiceGrpc.getUpdateOffsetMethod(),
+                request.clientId(group),
+                UpdateOffsetRequest.newBuilder()
+                        .setGroup(Request.resource(group))
+                        .setMessageQueue(queue(topic, queueId))
+                        .setOffset(offset)
+                        .setUnknownFields(StoredForm.own(Field.newBuilder().addVarint(1)))
+                        .build(),
+                PATIENCE,
+                response -> {
+                    Status status = response.getStatus();
+                    // Consumers commit in the retry topic of their group before anything has failed.
+                    if (status.getCode() == Code.OK || status.getCode() == Code.TOPIC_NOT_FOUND) {
+                        done.run();
+                    } else {
+                        request.refuse(status);
+                    }
+                });
+    }
+
+    void byTime(Request request) {
+        place(request, QueryOffsetPolicy.TIMESTAMP, request.number("timestamp"));
+    }
+
+    /** Responds with the maximum offset of a queue, except for {@link AddedQueues}. */
+    void newest(Request request) {
+        boolean added = Sessions.of(request).isAddedQueue(request.text("topic"), (int) request.number("queueId"));
+        place(request, added ? QueryOffsetPolicy.BEGINNING : QueryOffsetPolicy.END, 0);
+    }
+
+    void oldest(Request request) {
+        place(request, QueryOffsetPolicy.BEGINNING, 0);
+    }
+
+    private static void place(Request request, QueryOffsetPolicy policy, long millis) {
+        query(
+                request,
+                request.text("topic"),
+                (int) request.number("queueId"),
+                policy,
+                millis,
+                offset -> request.done(Map.of("offset", Long.toString(offset))));
+    }
+
+    private static void query(
+            Request request, String topic, int queueId, QueryOffsetPolicy policy, long millis, LongConsumer answer) {
+        QueryOffsetRequest.Builder query = QueryOffsetRequest.newBuilder()
+                .setMessageQueue(queue(topic, queueId))
+                .setQueryOffsetPolicy(policy);
+        if (policy == QueryOffsetPolicy.TIMESTAMP) {
+            query.setTimestamp(Timestamp.newBuilder()
+                    .setSeconds(Math.floorDiv(millis, 1000))
+                    .setNanos((int) Math.floorMod(millis, 1000L) * 1_000_000));
+        }
+        request.call(
+                MessagingServiceGrpc.getQueryOffsetMethod(),
+                request.clientId(request.textOr("consumerGroup", "")),
+                query.build(),
+                PATIENCE,
+                response -> {
+                    Status status = response.getStatus();
+                    if (status.getCode() == Code.OK || status.getCode() == Code.TOPIC_NOT_FOUND) {
+                        answer.accept(response.getOffset());
+                    } else {
+                        request.fail(status.getMessage());
+                    }
+                });
+    }
+
+    /** When the oldest message of a queue was stored; -1 if there is none. */
+    void oldestTime(Request request) {
+        String topic = request.text("topic");
+        int queueId = (int) request.number("queueId");
+        query(
+                request,
+                topic,
+                queueId,
+                QueryOffsetPolicy.BEGINNING,
+                0,
+                first -> one(
+                        request,
+                        request.textOr("consumerGroup", TOOLS),
+                        topic,
+                        new Place(false, queueId, first),
+                        found -> request.done(Map.of(
+                                "timestamp",
+                                Long.toString(found.map(message ->
+                                                message.getSystemProperties().getStoreTimestamp())
+                                        .map(stored -> stored.getSeconds() * 1000 + stored.getNanos() / 1_000_000)
+                                        .orElse(-1L))))));
+    }
+
+    /** Reads one message. */
+    static void one(
+            Request request,
+            String group,
+            String topic,
+            Place place,
+            java.util.function.Consumer<Optional<Message>> answer) {
+        request.callStreaming(
+                MessagingServiceGrpc.getPullMessageMethod(),
+                request.clientId(group),
+                PullMessageRequest.newBuilder()
+                        .setGroup(Request.resource(group))
+                        .setMessageQueue(queue(topic, place.queueId()))
+                        .setOffset(place.offset())
+                        .setBatchSize(1)
+                        .setFilterExpression(Sessions.filter("*", "TAG"))
+                        .setLongPollingTimeout(Duration.getDefaultInstance())
+                        .build(),
+                PATIENCE,
+                answers -> answer.accept(answers.stream()
+                        .filter(PullMessageResponse::hasMessage)
+                        .map(PullMessageResponse::getMessage)
+                        .findFirst()));
+    }
+
+    /** Whether the server understands a filter, before the consumer begins with it. */
+    void check(Request request) {
+        Json said = request.body().object("subscriptionData");
+        String group = request.body().text("group").orElse("");
+        String topic = said.text("topic").orElse("");
+        PullMessageRequest pull = PullMessageRequest.newBuilder()
+                .setGroup(Request.resource(group))
+                .setMessageQueue(queue(topic, 0))
+                .setBatchSize(1)
+                .setFilterExpression(Sessions.filter(said))
+                .setLongPollingTimeout(Duration.getDefaultInstance())
+                .build();
+        request.callStreaming(
+                MessagingServiceGrpc.getPullMessageMethod(), request.clientId(group), pull, PATIENCE, answers -> {
+                    Status status = answers.stream()
+                            .filter(PullMessageResponse::hasStatus)
+                            .map(PullMessageResponse::getStatus)
+                            .findFirst()
+                            .orElse(Statuses.OK);
+                    if (status.getCode() == Code.ILLEGAL_FILTER_EXPRESSION) {
+                        request.answer(Result.ILLEGAL_FILTER, status.getMessage());
+                    } else {
+                        request.done(Map.of());
+                    }
+                });
+    }
+}

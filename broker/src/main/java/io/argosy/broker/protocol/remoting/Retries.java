@@ -1,0 +1,254 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet.Field;
+import io.argosy.broker.log.RemotingParts;
+import io.argosy.proto.v1.BuryCopyRequest;
+import io.argosy.proto.v1.ClassicGrpc;
+import io.argosy.proto.v1.ClassicPart;
+import io.argosy.proto.v1.ClassicProperty;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.server.remoting.Properties;
+import io.argosy.server.remoting.Request;
+import io.argosy.server.remoting.Result;
+import io.argosy.wire.name.AttributeRules;
+import io.argosy.wire.name.ResourceNames;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+
+/**
+ * Messages that a classic consumer could not work on. It goes on behind them, so a copy comes again later, in the retry
+ * topic of its group; after the last attempt it goes to the dead letters.
+ */
+final class Retries {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(5);
+
+    /** As clients have it, if they say nothing else. */
+    private static final int RETRIES = 16;
+
+    /** The first retry waits as long as this level says. */
+    private static final int FIRST_LEVEL = 3;
+
+    private final OffsetIds ids;
+    private final InstantSource clock;
+    private final LongSupplier senders;
+
+    Retries(OffsetIds ids, InstantSource clock, LongSupplier senders) {
+        this.ids = ids;
+        this.clock = clock;
+        this.senders = senders;
+    }
+
+    void sendBack(Request request) {
+        String group = request.text("group");
+        long position = request.number("offset");
+        // The client takes originTopic from the message after the listener has run, and the listener may have changed
+        // it.
+        String named =
+                Place.decode(position).retry() ? ResourceNames.RETRY_PREFIX + group : request.textOr("originTopic", "");
+        OffsetIds.Location location = ids.locate(request, position, named).orElseThrow(Retries::notStored);
+        Pulling.one(request, group, location.topic(), location.place(), found -> {
+            Message message = found.filter(read -> isMeant(request, position, location.place(), read))
+                    .orElseThrow(Retries::notStored);
+            request.next(() -> comeBack(request, group, location, message));
+        });
+    }
+
+    /** After this error a Java client sends the copy itself, and other clients retry the message locally. */
+    private static Result.Refused notStored() {
+        return new Result.Refused(Result.ERROR, "the message is no longer stored, or is not in that topic");
+    }
+
+    /** A position without a topic finds another message if the listener has changed the topic. */
+    private static boolean isMeant(Request request, long position, Place place, Message read) {
+        String id = request.textOr("originMsgId", "");
+        return read.getSystemProperties().getQueueOffset() == place.offset()
+                && (OffsetIds.isComplete(position)
+                        || id.isEmpty()
+                        || id.equals(read.getSystemProperties().getMessageId())
+                        || OffsetIds.Id.parse(id)
+                                .filter(offsetId -> offsetId.position() == position)
+                                .isPresent());
+    }
+
+    /**
+     * Moves a copy that a consumer has sent to its retry topic to the dead-letter queue, if its last attempt has failed.
+     * Orderly Java consumers always send the copy themselves, and concurrent ones do so if a send-back fails.
+     *
+     * @return whether the request is handled; if not, the message is stored like any other
+     */
+    boolean deadLetterIfExhausted(Request request, StoredForm.Sent sent, long retriesMax, Message message) {
+        if (!StoredForm.isRetry(sent.topic())) {
+            return false;
+        }
+        long attempts = failedAttempts(sent);
+        if (attempts <= retriesMax) {
+            return false;
+        }
+        bury(
+                request,
+                sent.topic().substring(ResourceNames.RETRY_PREFIX.length()),
+                sent.topic(),
+                message,
+                (int) attempts,
+                lastAttemptFailed(attempts));
+        return true;
+    }
+
+    /**
+     * Orderly Java consumers before 5.1.1 do not count the attempt that has just failed. The delay level shows whether
+     * a consumer did: all versions compute the level from the count before that attempt.
+     */
+    private static long failedAttempts(StoredForm.Sent copy) {
+        long count = copy.reconsumeTimes();
+        boolean lacksLast =
+                Long.toString(FIRST_LEVEL + count).equals(copy.properties().get(Properties.DELAY));
+        return lacksLast ? count + 1 : count;
+    }
+
+    private void comeBack(Request request, String group, OffsetIds.Location location, Message message) {
+        ClassicPart own = withOrigin(RemotingParts.of(message), location);
+        int level = (int) request.numberOr("delayLevel", 0);
+        Optional<GroupRules> rules = Sessions.of(request).rules(group);
+        long asked = request.numberOr("maxReconsumeTimes", -1);
+        long retries = rules.flatMap(GroupRules::retries).orElse((int) (asked < 0 ? RETRIES : asked));
+        ClassicPart.Builder part = own.toBuilder().setReconsumeTimes(own.getReconsumeTimes() + 1);
+        addOnce(part, Properties.ORIGIN_ID, message.getSystemProperties().getMessageId());
+        if (level < 0 || own.getReconsumeTimes() >= retries) {
+            bury(
+                    request,
+                    group,
+                    location.topic(),
+                    RemotingParts.set(message.toBuilder(), part.build()).build(),
+                    part.getReconsumeTimes(),
+                    level < 0 ? "its consumer did not want it again" : lastAttemptFailed(part.getReconsumeTimes()));
+            return;
+        }
+        long delayMillis = level > 0
+                ? StoredForm.levelMillis(level)
+                : rules.flatMap(known -> known.delayMillis(own.getReconsumeTimes()))
+                        .orElse(StoredForm.levelMillis(FIRST_LEVEL + own.getReconsumeTimes()));
+        SendMessageRequest send = SendMessageRequest.newBuilder()
+                .addMessages(copy(message, ResourceNames.RETRY_PREFIX + group, part, delayMillis))
+                .setUnknownFields(StoredForm.own(Field.newBuilder().addFixed64(senders.getAsLong())))
+                .build();
+        request.call(MessagingServiceGrpc.getSendMessageMethod(), request.clientId(group), send, PATIENCE, response -> {
+            // A call that was refused as a whole has no entries.
+            if (response.getEntriesCount() == 1
+                    && response.getEntries(0).getStatus().getCode() == Code.OK) {
+                request.done(Map.of());
+            } else {
+                request.refuse(response.getStatus());
+            }
+        });
+    }
+
+    /**
+     * Records where the message was read, unless it is a retry already. A message that an application has forwarded may
+     * still name the topic in which it once failed. A dead-letter message keeps that name: applications resend it there.
+     */
+    private static ClassicPart withOrigin(ClassicPart part, OffsetIds.Location location) {
+        if (location.place().retry()) {
+            return part;
+        }
+        ClassicPart.Builder changed = part.toBuilder()
+                .setOriginQueueId(location.place().queueId())
+                .setOriginOffset(location.place().offset())
+                .clearProperties();
+        part.getPropertiesList().stream()
+                .filter(property -> !property.getName().equals(Properties.RETRY_TOPIC)
+                        || ResourceNames.isDeadLetters(location.topic()))
+                .forEach(changed::addProperties);
+        addOnce(changed, Properties.RETRY_TOPIC, location.topic());
+        return changed.build();
+    }
+
+    private static void addOnce(ClassicPart.Builder part, String name, String value) {
+        if (part.getPropertiesList().stream()
+                .noneMatch(property -> property.getName().equals(name))) {
+            part.addProperties(ClassicProperty.newBuilder().setName(name).setValue(value));
+        }
+    }
+
+    private Message copy(Message message, String topic, ClassicPart.Builder part, long delayMillis) {
+        Message.Builder copy = Message.newBuilder();
+        message.getUserPropertiesMap().forEach((name, value) -> {
+            // A message that was read from a dead-letter queue has properties that a send must not have.
+            if (AttributeRules.property(name, value).isEmpty()) {
+                copy.putUserProperties(name, value);
+            } else {
+                addOnce(part, name, value);
+            }
+        });
+        SystemProperties from = message.getSystemProperties();
+        return RemotingParts.set(copy, part.build())
+                .setTopic(Request.resource(topic))
+                .setSystemProperties(SystemProperties.newBuilder()
+                        .setTag(from.getTag())
+                        .addAllKeys(from.getKeysList())
+                        .setMessageId(from.getMessageId())
+                        .setBodyEncoding(from.getBodyEncoding())
+                        .setBornTimestamp(from.getBornTimestamp())
+                        .setBornHost(from.getBornHost())
+                        .setMessageType(MessageType.DELAY)
+                        .setDeliveryTimestamp(StoredForm.timestamp(clock.millis() + delayMillis)))
+                .setBody(message.getBody())
+                .build();
+    }
+
+    /** @param topic that the server read the message from, or that the client sent it to */
+    private void bury(Request request, String group, String topic, Message message, int attempts, String reason) {
+        ClassicPart part = RemotingParts.of(message);
+        String origin = RemotingParts.property(message, Properties.RETRY_TOPIC).orElse(topic);
+        // The client reads the response to a copy that it sent as that to a message.
+        String offsetId = ids.ofPending(request, 0).text();
+        BuryCopyRequest bury = BuryCopyRequest.newBuilder()
+                .setGroup(Request.resource(group))
+                .setTopic(Request.resource(topic))
+                .setNamedOrigin(Request.resource(origin))
+                .setQueueId(part.getOriginQueueId())
+                .setOffset(part.getOriginOffset())
+                .setMessage(message.toByteString())
+                .setAttempts(attempts)
+                .setReason(reason)
+                .setSender(senders.getAsLong())
+                .build();
+        request.call(
+                ClassicGrpc.getBuryCopyMethod(),
+                request.clientId(group),
+                bury,
+                PATIENCE,
+                response -> request.answer(
+                        Result.of(response.getStatus()),
+                        response.getStatus().getMessage(),
+                        Map.of("msgId", offsetId, "queueId", "0", "queueOffset", "0"),
+                        ByteString.EMPTY));
+    }
+
+    /**
+     * What an operator set for a consumer group.
+     *
+     * @param retries empty if each client decides
+     * @param delays empty for those of the protocol
+     */
+    record GroupRules(Optional<Integer> retries, List<Long> delays) {
+
+        Optional<Long> delayMillis(int attempts) {
+            return delays.isEmpty() ? Optional.empty() : Optional.of(delays.get(Math.min(attempts, delays.size() - 1)));
+        }
+    }
+
+    private static String lastAttemptFailed(long attempt) {
+        return "the last attempt (number " + attempt + ") failed";
+    }
+}

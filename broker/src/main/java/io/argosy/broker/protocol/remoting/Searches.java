@@ -1,0 +1,173 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.log.RemotingParts;
+import io.argosy.proto.v1.ClassicPart;
+import io.argosy.proto.v2.Message;
+import io.argosy.server.remoting.ClassicKeys;
+import io.argosy.server.remoting.Properties;
+import io.argosy.server.remoting.Request;
+import io.argosy.server.remoting.RequestAudit;
+import io.argosy.server.remoting.Result;
+import io.argosy.server.remoting.Routes;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/** Messages that are looked up: by key, by either of their ids, or by their place. */
+final class Searches {
+
+    private static final int MESSAGES_MAX = 64;
+
+    private final MessageFinder finder;
+    private final OffsetIds ids;
+    private final BooleanSupplier leads;
+    private final ClassicKeys keys;
+    private final RequestAudit audit;
+    private final InstantSource clock;
+
+    /** @param leads whether this replica does: clients ask all of them, and put the answers together */
+    Searches(MessageFinder finder, OffsetIds ids, BooleanSupplier leads, ClassicKeys keys, InstantSource clock) {
+        this.finder = finder;
+        this.ids = ids;
+        this.leads = leads;
+        this.keys = keys;
+        this.audit = new RequestAudit(keys.audit());
+        this.clock = clock;
+    }
+
+    void search(Request request) {
+        String topic = request.text("topic");
+        String key = request.text("key");
+        if (!leads.getAsBoolean()) {
+            request.answer(Result.NOT_FOUND, "only the leader serves this request");
+            return;
+        }
+        if (!request.flag("_UNIQUE_KEY_QUERY")) {
+            find(request, topic, "", key);
+            return;
+        }
+        // Clients send this request to every broker group of the topic, so the ID must be one of that topic here.
+        Optional<OffsetIds.Location> location =
+                locate(request, key).filter(at -> request.full(at.topic()).equals(request.full(topic)));
+        if (location.isEmpty()) {
+            find(request, topic, key, "");
+            return;
+        }
+        at(request, topic, location.get().place(), found -> {
+            if (found.isEmpty()) {
+                request.next(() -> find(request, topic, key, "")); // It may be an ID that a producer generated.
+            } else {
+                answer(request, topic, found, OffsetIds.Id.parse(key));
+            }
+        });
+    }
+
+    /** Where an offset ID leads; empty if the text is none, or cannot lead to a message that is stored here. */
+    Optional<OffsetIds.Location> locate(Request request, String offsetId) {
+        return OffsetIds.Id.parse(offsetId).flatMap(id -> ids.locate(request, id, request.textOr("topic", "")));
+    }
+
+    /** Encodes a found message for a consumer. */
+    ByteString encode(Request request, String topic, Message message) {
+        return StoredForm.read(OpenBodies.alone(message), topic, ids.of(request, topic, message));
+    }
+
+    /** By the position in an offset ID. Clients before 5.x name no topic. */
+    void byPlace(Request request) {
+        String named = request.textOr("topic", "");
+        ids.locate(request, request.number("offset"), named)
+                // The error for a missing permission would reveal the name of a topic that the client has not named.
+                .filter(at -> at.topic().equals(named) || keys.mayRead(request.user, request.full(at.topic())))
+                .ifPresentOrElse(
+                        at -> at(request, at.topic(), at.place(), found -> answer(request, at.topic(), found)),
+                        () -> answer(request, named, List.of()));
+    }
+
+    private String readable(Request request, String topic) {
+        String full = request.full(topic);
+        if (!keys.mayRead(request.user, full)) {
+            throw audit.denied(
+                    request,
+                    "find messages",
+                    "topic:" + full,
+                    "user '" + request.user + "' lacks the permission to subscribe topic:" + full);
+        }
+        return full;
+    }
+
+    private MessageFinder finderOf(Request request) {
+        return finder.forCaller(request.user, request.connection.client().address());
+    }
+
+    private Consumer<List<Message>> audited(Request request, String topic, Consumer<List<Message>> answer) {
+        return found -> {
+            if (!found.isEmpty()) {
+                audit.read(request, request.full(topic));
+            }
+            answer.accept(found);
+        };
+    }
+
+    private void find(Request request, String topic, String id, String key) {
+        String full = readable(request, topic);
+        int max = (int) Math.max(1, Math.min(MESSAGES_MAX, request.numberOr("maxNum", MESSAGES_MAX)));
+        long to = Math.min(request.numberOr("endTimestamp", Long.MAX_VALUE), clock.millis() + 1000);
+        finderOf(request)
+                .find(
+                        new MessageFinder.Query(
+                                full, id, key, Math.max(0, request.numberOr("beginTimestamp", 0)), to, max),
+                        audited(request, topic, found -> answer(request, topic, found)),
+                        request::fail);
+    }
+
+    /** @param answer gets one message or none, on any thread */
+    void at(Request request, String topic, Place place, Consumer<List<Message>> answer) {
+        finderOf(request)
+                .at(
+                        readable(request, topic),
+                        place.queueId(),
+                        place.offset(),
+                        audited(request, topic, answer),
+                        request::fail);
+    }
+
+    private void answer(Request request, String topic, List<Message> messages) {
+        answer(request, topic, messages, Optional.empty());
+    }
+
+    /**
+     * @param asked the offset ID that was searched for. Clients discard a result with another message ID, and use the
+     *     offset ID as the message ID only if the producer's is missing.
+     */
+    private void answer(Request request, String topic, List<Message> messages, Optional<OffsetIds.Id> asked) {
+        if (messages.isEmpty()) {
+            request.answer(Result.NOT_FOUND, "no such message is stored");
+            return;
+        }
+        List<ByteString> read = new ArrayList<>();
+        OpenBodies bodies = new OpenBodies(request);
+        long bytes = 0;
+        for (Message found : messages) {
+            Message message = bodies.open(found).orElse(found); // It is found all the same.
+            ClassicPart own = RemotingParts.of(message);
+            Map<String, String> properties = StoredForm.properties(message, own, Routes.CLUSTER);
+            if (asked.isPresent()) {
+                properties.remove(Properties.ID);
+            }
+            OffsetIds.Id id = asked.orElseGet(() -> ids.of(request, topic, message));
+            read.add(StoredForm.read(message, topic, properties, 0, own, id));
+            bytes += found.getSerializedSize();
+        }
+        request.holds(bytes);
+        request.answer(
+                Result.DONE,
+                "",
+                Map.of("indexLastUpdateTimestamp", "0", "indexLastUpdatePhyoffset", "0"),
+                ByteString.copyFrom(read));
+    }
+}

@@ -1,0 +1,131 @@
+package io.argosy.broker.protocol.remoting;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import io.argosy.server.listener.ClientPort;
+import io.argosy.server.listener.ExpansionLimit;
+import io.argosy.server.remoting.Properties;
+import io.argosy.server.remoting.Request;
+import io.argosy.server.remoting.Result;
+import java.io.IOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+
+/** Decompresses the body of a send and splits a batch, within the limits of a request and of its sender. */
+final class SendUnpacker {
+
+    /** The work of converting one message of a batch, expressed in decompressed bytes. */
+    private static final int MESSAGE_COST_BYTES = 1 << 10;
+
+    /** Each message of a batch begins with its size and two unused numbers. */
+    private static final int SKIPPED_BYTES = 3 * Integer.BYTES;
+
+    private final ExpansionLimit expansions;
+
+    SendUnpacker(ExpansionLimit expansions) {
+        this.expansions = expansions;
+    }
+
+    /**
+     * Returns the uncompressed body of a single message.
+     *
+     * @throws Result.Refused if the body is corrupt or too large, or the sender has exceeded its limit
+     */
+    ByteString body(Request request, int systemFlag) {
+        if ((systemFlag & Bodies.COMPRESSED) == 0) {
+            return request.frame.body();
+        }
+        int bytesMax = (int) Math.min(ClientPort.BODY_BYTES_MAX, allowedBytes(request));
+        ByteString body;
+        try {
+            body = Bodies.decompress(request.frame.body(), systemFlag, bytesMax);
+        } catch (IOException e) {
+            charge(request, bytesMax); // The corruption may be in the last byte.
+            throw new Result.Refused(Result.ILLEGAL, "the body cannot be decompressed: " + e.getMessage());
+        }
+        charge(request, Math.min(body.size(), bytesMax));
+        if (body.size() > ClientPort.BODY_BYTES_MAX) {
+            throw new Result.Refused(
+                    Result.ILLEGAL, "the uncompressed body is larger than " + ClientPort.BODY_BYTES_MAX + " bytes");
+        }
+        if (body.size() > bytesMax) {
+            throw new Result.Refused(Result.BUSY, ExpansionLimit.EXCEEDED);
+        }
+        return body;
+    }
+
+    /**
+     * Passes on the messages of a batch one by one, after counting them. The layout of a message is: size (4), two
+     * unused numbers (4 each), flag (4), body (4 + n), properties (2 + n).
+     *
+     * @throws Result.Refused if the batch is malformed or has too many messages, or the sender has exceeded its limit
+     */
+    void split(Request request, StoredForm.Sent batch, Consumer<StoredForm.Sent> messages) {
+        int count = count(batch.body().asReadOnlyByteBuffer());
+        long costBytes = (long) count * MESSAGE_COST_BYTES;
+        if (costBytes > allowedBytes(request)) {
+            throw new Result.Refused(Result.BUSY, ExpansionLimit.EXCEEDED);
+        }
+        charge(request, costBytes);
+        ByteBuffer in = batch.body().asReadOnlyByteBuffer();
+        for (int i = 0; i < count; i++) {
+            skip(in, SKIPPED_BYTES);
+            int flag = in.getInt();
+            ByteString body = ByteString.copyFrom(in, in.getInt());
+            byte[] properties = new byte[in.getShort()];
+            in.get(properties);
+            messages.accept(new StoredForm.Sent(
+                    batch.topic(),
+                    batch.queueId(),
+                    0,
+                    batch.bornMillis(),
+                    batch.bornHost(),
+                    flag,
+                    0,
+                    Properties.parse(new String(properties, UTF_8)),
+                    body,
+                    batch.id() + '-' + i));
+        }
+    }
+
+    private static int count(ByteBuffer in) {
+        int count = 0;
+        try {
+            for (; in.hasRemaining() && count < ClientPort.MESSAGES_MAX; count++) {
+                skip(in, SKIPPED_BYTES + Integer.BYTES);
+                skip(in, in.getInt());
+                skip(in, in.getShort());
+            }
+        } catch (BufferUnderflowException e) {
+            throw new Result.Refused(Result.ILLEGAL, "the batch ends early");
+        }
+        if (count == 0) {
+            throw new Result.Refused(Result.ILLEGAL, "the batch has no message");
+        }
+        if (in.hasRemaining()) {
+            throw new Result.Refused(
+                    Result.ILLEGAL,
+                    "the batch has more than " + ClientPort.MESSAGES_MAX + " messages; send smaller batches");
+        }
+        return count;
+    }
+
+    private static void skip(ByteBuffer in, int bytes) {
+        if (bytes < 0 || bytes > in.remaining()) {
+            throw new BufferUnderflowException();
+        }
+        in.position(in.position() + bytes);
+    }
+
+    private long allowedBytes(Request request) {
+        return expansions.allowedBytes(
+                request.user, request.connection.client(), request.frame.body().size());
+    }
+
+    private void charge(Request request, long expandedBytes) {
+        expansions.charge(
+                request.user, request.connection.client(), request.frame.body().size(), expandedBytes);
+    }
+}

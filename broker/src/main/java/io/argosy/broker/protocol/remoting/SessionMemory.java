@@ -1,0 +1,76 @@
+package io.argosy.broker.protocol.remoting;
+
+import io.argosy.proto.v2.Settings;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.remoting.Result;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Charges the groups and subscriptions in the heartbeats of one connection to its user's share of the session memory.
+ * Runs on the connection's thread.
+ *
+ * <p>A group stays charged for its largest heartbeat until it leaves, because calls that are in flight still refer to
+ * its earlier subscriptions. A heartbeat that adds nothing is therefore never rejected.
+ */
+final class SessionMemory {
+
+    /** A session with its two calls. */
+    private static final int GROUP_BYTES = 4 << 10;
+
+    /** The objects of one subscription. */
+    private static final int SUBSCRIPTION_BYTES = 256;
+
+    /** A string can take twice its size on the wire. */
+    private static final int TEXT_FACTOR = 2;
+
+    /** The client ID is also in the headers of each call. */
+    private static final int ID_COPIES = 4;
+
+    /** By client ID of the session. */
+    private final Map<String, Long> charged = new HashMap<>();
+
+    private Optional<ByteBudget> share = Optional.empty();
+
+    /**
+     * Reserves memory for all groups of a heartbeat, or for none.
+     *
+     * @param from the same share until {@link #releaseAll}
+     * @throws Result.Refused if the memory is not available
+     */
+    void reserve(ByteBudget from, String client, Map<String, Settings> byGroup) {
+        Map<String, Long> increases = new HashMap<>();
+        byGroup.forEach((group, settings) -> {
+            String id = Sessions.clientId(client, group);
+            increases.put(id, Math.max(0, sizeBytes(id, settings) - charged.getOrDefault(id, 0L)));
+        });
+        long bytes = increases.values().stream().mapToLong(Long::longValue).sum();
+        if (bytes > 0 && !from.take(bytes)) {
+            throw new Result.Refused(
+                    Result.BUSY,
+                    "the groups and subscriptions of this caller have used up its share of the broker's session"
+                            + " memory: close clients, shorten their filters, or give the broker a larger heap");
+        }
+        share = Optional.of(from);
+        increases.forEach((id, increase) -> charged.merge(id, increase, Long::sum));
+    }
+
+    private static long sizeBytes(String id, Settings settings) {
+        return GROUP_BYTES
+                + (long) ID_COPIES * id.length()
+                + (long) TEXT_FACTOR * settings.getSerializedSize()
+                + (long) SUBSCRIPTION_BYTES * settings.getSubscription().getSubscriptionsCount();
+    }
+
+    void release(String id) {
+        Long bytes = charged.remove(id);
+        if (bytes != null) {
+            share.orElseThrow().giveBack(bytes);
+        }
+    }
+
+    void releaseAll() {
+        Map.copyOf(charged).keySet().forEach(this::release);
+    }
+}

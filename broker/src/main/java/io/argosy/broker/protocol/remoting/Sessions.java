@@ -1,0 +1,754 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.leader.remoting.FilterSummaries;
+import io.argosy.proto.v1.ClassicGrpc;
+import io.argosy.proto.v1.ConsumerMode;
+import io.argosy.proto.v1.SoughtPlaces;
+import io.argosy.proto.v1.WatchMembersRequest;
+import io.argosy.proto.v2.ClientType;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.FilterExpression;
+import io.argosy.proto.v2.FilterType;
+import io.argosy.proto.v2.HeartbeatRequest;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.NotifyClientTerminationRequest;
+import io.argosy.proto.v2.Publishing;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.RetryPolicy;
+import io.argosy.proto.v2.Settings;
+import io.argosy.proto.v2.Status;
+import io.argosy.proto.v2.Subscription;
+import io.argosy.proto.v2.SubscriptionEntry;
+import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.server.remoting.ClassicConnection;
+import io.argosy.server.remoting.ClientState;
+import io.argosy.server.remoting.FrameCall;
+import io.argosy.server.remoting.Json;
+import io.argosy.server.remoting.Language;
+import io.argosy.server.remoting.Request;
+import io.argosy.server.remoting.Result;
+import io.argosy.server.session.SettingsPolicy;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.protocol.Statuses;
+import io.argosy.wire.route.RouteSource;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Who is at the other end of a connection. A classic client is one official client for each of its groups, with a
+ * Telemetry call and heartbeats of its own: so operators see it, and its rights are checked, as for all others.
+ */
+final class Sessions implements ClientState {
+
+    private static final Logger log = LoggerFactory.getLogger(Sessions.class);
+
+    private static final Duration PATIENCE = Duration.ofSeconds(3);
+
+    /** How long the leader may keep a question for the members of a group. */
+    private static final Duration WATCH = Duration.ofSeconds(20);
+
+    private static final long AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final int NAME_CHARS_MAX = 1000;
+
+    /** Of one connection. */
+    static final int GROUPS_MAX = 256;
+
+    /** The client then asks for them, and shares the queues again. */
+    private static final int MEMBERS_CHANGED = 40;
+
+    /** The client goes to other places in the queues of a topic. */
+    private static final int MOVE = 220;
+
+    /** A Java client releases its queues 10 s after an offset reset, and takes them again in its next rebalance. */
+    private static final long RESET_NANOS = TimeUnit.SECONDS.toNanos(11);
+
+    final ClassicConnection connection;
+    final Guests guests = new Guests();
+
+    private final int replicaId;
+    private final RouteSource routes;
+    private final ConnectedClients clients;
+    private final Tools tools;
+    private final InstantSource clock;
+
+    /** As the client calls itself; it says so with its first heartbeat, which may come after its first messages. */
+    private volatile Optional<String> name = Optional.empty();
+
+    /** The same, with the user whose key signed its last heartbeat. */
+    private volatile Optional<ClientName> whole = Optional.empty();
+
+    /** By client id; guarded by this. */
+    private final Map<String, Session> sessions = new HashMap<>();
+
+    private final SessionMemory memory = new SessionMemory();
+
+    Sessions(
+            ClassicConnection connection,
+            int replicaId,
+            RouteSource routes,
+            ConnectedClients clients,
+            Tools tools,
+            InstantSource clock) {
+        this.connection = connection;
+        this.replicaId = replicaId;
+        this.routes = routes;
+        this.clients = clients;
+        this.tools = tools;
+        this.clock = clock;
+    }
+
+    /** Returns the sessions of the connection on which the request arrived. */
+    static Sessions of(Request request) {
+        return (Sessions) request.connection.state();
+    }
+
+    synchronized boolean isBroadcast(String group) {
+        Session session = sessions.get(clientId(group));
+        return session != null && session.mode.getBroadcasting();
+    }
+
+    /** Returns whether a broadcast consumer of this client has yet to start in a queue that was added while it ran. */
+    synchronized boolean isAddedQueue(String topic, int queueId) {
+        return sessions.values().stream().anyMatch(session -> session.addedQueues.contains(topic, queueId));
+    }
+
+    /** Records that the group's consumer has chosen its offset in a queue. */
+    synchronized void pulled(Request request, String group, String topic, int queueId) {
+        Session session = sessions.get(clientId(group));
+        if (session != null) {
+            session.addedQueues.pulled(topic, queueId, queueCounts(request));
+        }
+    }
+
+    /** Returns a function for the number of queues that a topic has in this broker group; 0 if it has none. */
+    private ToIntFunction<String> queueCounts(Request request) {
+        return topic -> {
+            List<String> own =
+                    routes.ownGroups().stream().map(RouteSource.Group::name).toList();
+            return routes.places(request.full(topic)).stream()
+                    .filter(place -> own.contains(place.group().name()))
+                    .mapToInt(RouteSource.Place::queueCount)
+                    .sum();
+        };
+    }
+
+    @Override
+    public String clientId(String group) {
+        return name.map(known -> clientId(known, group)).orElseGet(connection::anonymousClientId);
+    }
+
+    static String clientId(String name, String group) {
+        return header(name) + '@' + header(group);
+    }
+
+    /** Producers and consumers may have groups of one name. */
+    static String producer(String group) {
+        return PRODUCER + group;
+    }
+
+    /** Headers of calls are ASCII. */
+    private static String header(String text) {
+        StringBuilder out = new StringBuilder(text.length());
+        text.chars().forEach(c -> {
+            if (c > ' ' && c < 127) {
+                out.append((char) c);
+            } else {
+                out.append('%').append(Integer.toHexString(c));
+            }
+        });
+        return out.toString();
+    }
+
+    // ---- requests ----
+
+    void heartbeat(Request request) {
+        Json data = request.body();
+        String told = clientName(data, "clientID");
+        Map<String, Settings> settings = new HashMap<>();
+        for (Json producer : data.objects("producerDataSet")) {
+            producer.text("groupName").ifPresent(group -> settings.put(producer(group), producing()));
+        }
+        Map<String, Json> consumers = new HashMap<>();
+        for (Json consumer : data.objects("consumerDataSet")) {
+            consumer.text("groupName").ifPresent(group -> consumers.put(group, consumer));
+        }
+        consumers.forEach((group, consumer) -> settings.put(group, consuming(group, consumer)));
+        checkRoom(told, settings);
+        if (!request.user.equals(user())) {
+            endSessions(); // They call in the name of the user that began them.
+        }
+        memory.reserve(
+                connection.client().shareOf(connection.client().limits().sessions(), request.user), told, settings);
+        ClientName now = new ClientName(request.user, told);
+        whole.filter(known -> !known.equals(now)).ifPresent(known -> clients.byName.remove(known, this));
+        name = Optional.of(told);
+        whole = Optional.of(now);
+        clients.byName.put(now, this);
+        AtomicInteger left = new AtomicInteger(settings.size());
+        Queue<Status> problems = new ConcurrentLinkedQueue<>();
+        Consumer<Optional<Status>> heard = problem -> {
+            problem.ifPresent(problems::add);
+            if (left.decrementAndGet() > 0) {
+                return;
+            }
+            if (problems.size() < settings.size()) {
+                request.done(Map.of()); // A group that is refused hears why when it pulls: the others go on.
+            } else {
+                request.refuse(problems.element());
+            }
+        };
+        settings.forEach((group, says) -> {
+            Session session = session(told, group);
+            if (says.hasPublishing()) {
+                session.produces(request.full(group.substring(PRODUCER.length())));
+            }
+            Json consumer = consumers.getOrDefault(group, Json.EMPTY);
+            session.mode = ConsumerModes.parse(consumer);
+            session.addedQueues.heartbeat(
+                    session.mode,
+                    says.getSubscription().getSubscriptionsList().stream()
+                            .map(entry -> entry.getTopic().getName())
+                            .collect(Collectors.toSet()),
+                    queueCounts(request));
+            session.say(request, says, heard);
+            // Only now, so that no pull finds the new version together with the old filter.
+            session.versions = new SubscriptionVersions(consumer.objects("subscriptionDataSet"));
+        });
+        if (settings.isEmpty()) {
+            request.done(Map.of());
+        }
+    }
+
+    /** @throws Result.Refused if there is none, or one that is too long to be kept */
+    static String clientName(Json body, String field) {
+        return body.text(field)
+                .filter(text -> !text.isBlank() && text.length() <= NAME_CHARS_MAX)
+                .orElseThrow(() -> new Result.Refused(
+                        Result.ILLEGAL, "the body has no " + field + " of 1 to " + NAME_CHARS_MAX + " characters"));
+    }
+
+    /** All of it is kept for as long as the connection lasts. */
+    private synchronized void checkRoom(String told, Map<String, Settings> settings) {
+        Set<String> ids = new HashSet<>(sessions.keySet());
+        long bytes = 0;
+        for (Map.Entry<String, Settings> group : settings.entrySet()) {
+            ids.add(clientId(told, group.getKey()));
+            bytes += group.getValue().getSerializedSize();
+        }
+        for (Map.Entry<String, Session> open : sessions.entrySet()) {
+            if (!open.getValue().member.equals(told) || !settings.containsKey(open.getValue().group)) {
+                bytes += open.getValue().said.map(Settings::getSerializedSize).orElse(0);
+            }
+        }
+        if (ids.size() > GROUPS_MAX || bytes > Request.TEXT_BYTES_MAX) {
+            throw new Result.Refused(
+                    Result.ILLEGAL,
+                    "a connection may have " + GROUPS_MAX + " groups, whose subscriptions have "
+                            + Request.TEXT_BYTES_MAX + " bytes together: give some of them another instance name");
+        }
+    }
+
+    private static Settings producing() {
+        return Settings.newBuilder()
+                .setClientType(ClientType.PRODUCER)
+                .setPublishing(Publishing.getDefaultInstance())
+                .build();
+    }
+
+    private static Settings consuming(String group, Json consumer) {
+        Subscription.Builder subscription = Subscription.newBuilder().setGroup(Request.resource(group));
+        for (Json entry : consumer.objects("subscriptionDataSet")) {
+            String topic = entry.text("topic").orElse("");
+            // What failed comes back to its group there; the right to that is the group's.
+            if (!StoredForm.isRetry(topic)) {
+                subscription.addSubscriptions(SubscriptionEntry.newBuilder()
+                        .setTopic(Request.resource(topic))
+                        .setExpression(filter(entry)));
+            }
+        }
+        return Settings.newBuilder()
+                .setClientType(ClientType.PULL_CONSUMER)
+                .setSubscription(subscription)
+                .build();
+    }
+
+    /** @param entry RocketMQ's {@code SubscriptionData} */
+    static FilterExpression filter(Json entry) {
+        return filter(
+                entry.text("subString").orElse("*"),
+                entry.text("expressionType").orElse("TAG"));
+    }
+
+    static FilterExpression filter(String expression, String type) {
+        return FilterExpression.newBuilder()
+                .setType(type.equals("SQL92") ? FilterType.SQL : FilterType.TAG)
+                .setExpression(expression.isBlank() ? "*" : expression)
+                .build();
+    }
+
+    /** The client closes one of its groups. */
+    void unregister(Request request) {
+        String told = request.text("clientID");
+        Optional<String> consumer = request.find("consumerGroup").filter(group -> !group.isEmpty());
+        String group = consumer.or(() -> request.find("producerGroup").map(Sessions::producer))
+                .orElseThrow(() -> new Result.Refused(Result.ILLEGAL, "a consumerGroup or a producerGroup is missing"));
+        Optional<Session> left;
+        synchronized (this) {
+            left = Optional.ofNullable(sessions.remove(clientId(told, group)));
+        }
+        memory.release(clientId(told, group));
+        left.ifPresent(Session::producesNoLonger);
+        left.ifPresent(session -> request.whenWritten(session::end)); // Also if the call fails.
+        request.call(
+                MessagingServiceGrpc.getNotifyClientTerminationMethod(),
+                request.clientId(group),
+                NotifyClientTerminationRequest.newBuilder()
+                        .setGroup(Request.resource(consumer.orElse("")))
+                        .build(),
+                PATIENCE,
+                response -> {
+                    left.ifPresent(Session::end);
+                    request.refuse(response.getStatus());
+                });
+    }
+
+    /** There is no answer that could fail. */
+    private static void nothing(String why) {}
+
+    /** Hears that a member has joined when all have heard it already. */
+    private static void nobody(Optional<Status> problem) {}
+
+    private synchronized Session session(String told, String group) {
+        return sessions.computeIfAbsent(clientId(told, group), id -> new Session(told, group));
+    }
+
+    @Override
+    public void close() {
+        endSessions();
+        clients.remove(whole, this);
+    }
+
+    private void endSessions() {
+        List<Session> open;
+        synchronized (this) {
+            open = List.copyOf(sessions.values());
+            sessions.clear();
+        }
+        memory.releaseAll();
+        open.forEach(Session::producesNoLonger);
+        open.forEach(Session::end);
+    }
+
+    @Override
+    public synchronized boolean hasSessions() {
+        return !sessions.isEmpty();
+    }
+
+    String user() {
+        return whole.map(ClientName::user).orElse("");
+    }
+
+    /** The group, as the client calls it, for which it is the official client of that id. */
+    synchronized Optional<String> groupOf(String clientId) {
+        return Optional.ofNullable(sessions.get(clientId)).map(session -> session.group);
+    }
+
+    /** What an operator set for the consumer group. */
+    synchronized Optional<Retries.GroupRules> rules(String group) {
+        return Optional.ofNullable(sessions.get(clientId(group))).map(session -> session.rules);
+    }
+
+    /** Returns the subscription versions of the client's last heartbeat for the group. */
+    synchronized Optional<SubscriptionVersions> versions(String group) {
+        return Optional.ofNullable(sessions.get(clientId(group))).map(session -> session.versions);
+    }
+
+    /** What the client reads of the topic for the group. */
+    synchronized Optional<FilterExpression> wanted(String group, String topic) {
+        return Optional.ofNullable(sessions.get(clientId(group)))
+                .flatMap(session -> session.said)
+                .flatMap(said -> filter(said.getSubscription(), topic));
+    }
+
+    /** Returns this client's filter for the topic, or else the SQL filter of another member on this replica. */
+    Optional<FilterExpression> filter(Request request, String group, String topic) {
+        return wanted(group, topic).or(() -> clients.filters.find(request.full(group), topic));
+    }
+
+    static Optional<FilterExpression> filter(Subscription subscription, String topic) {
+        return subscription.getSubscriptionsList().stream()
+                .filter(entry -> entry.getTopic().getName().equals(topic))
+                .map(SubscriptionEntry::getExpression)
+                .findFirst();
+    }
+
+    /** Responds with the members among which the client divides the queues of its topics. */
+    static void members(Request request) {
+        members(
+                request,
+                request.text("consumerGroup"),
+                members -> request.done("{\"consumerIdList\":" + Json.array(members) + '}'));
+    }
+
+    /** Passes on the client IDs of those members, or rejects the request. */
+    static void members(Request request, String group, Consumer<List<String>> action) {
+        request.call(
+                ClassicGrpc.getWatchMembersMethod(),
+                request.clientId(group),
+                WatchMembersRequest.newBuilder()
+                        .setGroup(Request.resource(group))
+                        .build(),
+                PATIENCE,
+                response -> {
+                    if (response.getStatus().getCode() == Code.OK) {
+                        action.accept(response.getMembersList());
+                    } else {
+                        request.refuse(response.getStatus());
+                    }
+                });
+    }
+
+    /** One group of the client. */
+    private final class Session implements FrameCall.Answers {
+
+        private final String member;
+        private final String group;
+        private final String place = UUID.randomUUID().toString();
+        private final AddedQueues addedQueues = new AddedQueues(clock);
+        private volatile Retries.GroupRules rules = new Retries.GroupRules(Optional.empty(), List.of());
+        private volatile Optional<Settings> said = Optional.empty();
+        private volatile ConsumerMode mode = ConsumerMode.getDefaultInstance();
+        private volatile SubscriptionVersions versions = new SubscriptionVersions(List.of());
+
+        /** The full name of its producer group. */
+        private volatile Optional<String> produced = Optional.empty();
+
+        // Guarded by this.
+        private Optional<FrameCall> telemetry = Optional.empty();
+        private final Set<Consumer<Optional<Status>>> waiting = new HashSet<>();
+
+        private boolean watches;
+        private Optional<Request> watching = Optional.empty();
+        private Optional<Request> opener = Optional.empty();
+        private boolean ended;
+        /** The full name of the consumer group under which {@link HeartbeatFilters} has this session. */
+        private Optional<String> filtersOf = Optional.empty();
+
+        private List<String> members = List.of();
+
+        Session(String member, String group) {
+            this.member = member;
+            this.group = group;
+        }
+
+        /** @param full name of the producer group */
+        void produces(String full) {
+            produced = Optional.of(full);
+            clients.addProducer(full, Sessions.this);
+        }
+
+        void producesNoLonger() {
+            produced.ifPresent(full -> clients.removeProducer(full, Sessions.this));
+        }
+
+        void say(Request heartbeat, Settings settings, Consumer<Optional<Status>> heard) {
+            Request request = heartbeat.apart(Sessions::nothing); // The session keeps it.
+            Optional<FrameCall> open;
+            boolean known;
+            synchronized (this) {
+                open = telemetry;
+                known = open.isPresent() && said.equals(Optional.of(settings));
+                if (!known) {
+                    boolean joins = settings.hasSubscription() && !watches;
+                    watches |= joins;
+                    waiting.add(problem -> {
+                        if (joins) {
+                            join(request, problem, heard);
+                        } else if (problem.isEmpty() && settings.hasSubscription()) {
+                            change(heartbeat, settings.getSubscription(), heard);
+                        } else {
+                            heard.accept(problem);
+                        }
+                    });
+                }
+            }
+            if (known) {
+                live(heartbeat, settings, heard);
+                return;
+            }
+            said = Optional.of(settings);
+            FrameCall call = open.orElseGet(() -> open(request));
+            call.send(
+                    TelemetryCommand.newBuilder().setSettings(settings).build().toByteString());
+        }
+
+        /**
+         * The watch that waits now has the old subscription: the leader says whether the client has the right to the
+         * new one.
+         */
+        private void change(Request heartbeat, Subscription subscription, Consumer<Optional<Status>> heard) {
+            // Whatever else keeps the leader from answering has no part in the heartbeat.
+            Request request = heartbeat.apart(why -> heard.accept(Optional.empty()));
+            request.call(
+                    ClassicGrpc.getWatchMembersMethod(),
+                    request.clientId(group),
+                    WatchMembersRequest.newBuilder()
+                            .setGroup(Request.resource(group))
+                            .addAllTopics(topics(subscription))
+                            .setChangedConnection(place)
+                            .build(),
+                    PATIENCE,
+                    response -> {
+                        Status status = response.getStatus();
+                        if (status.getCode() == Code.OK) {
+                            mayWant(request, subscription);
+                        }
+                        heard.accept(Optional.of(status).filter(problem -> Result.of(problem) == Result.NO_RIGHT));
+                    });
+        }
+
+        /** The leader has said so: other connections of the group may go by it. */
+        private synchronized void mayWant(Request request, Subscription subscription) {
+            Optional<Subscription> current = said.map(Settings::getSubscription);
+            if (!ended && current.equals(Optional.of(subscription))) {
+                String full = request.full(group);
+                if (!filtersOf.equals(Optional.of(full))) {
+                    forgetFilters();
+                    filtersOf = Optional.of(full);
+                }
+                clients.filters.put(full, this, current.get());
+            }
+        }
+
+        private synchronized void forgetFilters() {
+            filtersOf.ifPresent(full -> clients.filters.remove(full, this));
+        }
+
+        private static List<Resource> topics(Subscription subscription) {
+            return subscription.getSubscriptionsList().stream()
+                    .map(SubscriptionEntry::getTopic)
+                    .toList();
+        }
+
+        /** Only then all members see the same list, and a consumer that misses itself reads nothing. */
+        private void join(Request request, Optional<Status> problem, Consumer<Optional<Status>> heard) {
+            if (problem.isEmpty()) {
+                watch(request, heard);
+                return;
+            }
+            synchronized (this) {
+                watches = false;
+            }
+            heard.accept(problem);
+        }
+
+        /**
+         * Asks the leader for the members of the group, again and again: the client is one of them by that. It hears
+         * when they change.
+         *
+         * @param joined hears that all others can see it now, or why it may not join
+         */
+        private void watch(Request heartbeat, Consumer<Optional<Status>> joined) {
+            Request request = heartbeat.apart(why -> watchAgain(heartbeat, why, joined));
+            List<String> known;
+            synchronized (this) {
+                if (ended) {
+                    return;
+                }
+                known = members;
+                watching = Optional.of(request);
+            }
+            Subscription subscription = said.orElseThrow().getSubscription();
+            WatchMembersRequest watch = WatchMembersRequest.newBuilder()
+                    .setGroup(Request.resource(group))
+                    .setMember(member)
+                    .setConnection(place)
+                    .addAllKnown(known)
+                    .addAllTopics(topics(subscription))
+                    .addAllFilters(subscription.getSubscriptionsList().stream()
+                            .map(entry -> FilterSummaries.of(entry.getExpression()))
+                            .toList())
+                    .setMode(mode)
+                    .setReplicaId(replicaId)
+                    .setAddress(connection.client().address())
+                    .setWaitMillis((int) WATCH.toMillis())
+                    .build();
+            request.call(
+                    ClassicGrpc.getWatchMembersMethod(),
+                    request.clientId(group),
+                    watch,
+                    WATCH.plus(PATIENCE),
+                    response -> {
+                        if (response.getStatus().getCode() != Code.OK) {
+                            String why = response.getStatus().getMessage();
+                            if (Result.of(response.getStatus()) == Result.NO_RIGHT) {
+                                joined.accept(Optional.of(response.getStatus()));
+                                watchAgain(heartbeat, why, Sessions::nobody);
+                            } else {
+                                request.fail(why);
+                            }
+                            return;
+                        }
+                        mayWant(heartbeat, subscription);
+                        joined.accept(Optional.empty());
+                        List<String> now = response.getMembersList();
+                        synchronized (this) {
+                            members = now;
+                        }
+                        if (!now.equals(known)) {
+                            connection.tell(MEMBERS_CHANGED, Map.of("consumerGroup", group), ByteString.EMPTY);
+                        }
+                        response.getSoughtList().forEach(places -> move(heartbeat, places));
+                        watch(heartbeat, Sessions::nobody);
+                    });
+        }
+
+        /** The client stands still for 10 s, and goes on there. */
+        private void move(Request heartbeat, SoughtPlaces places) {
+
+            String topic = Namespaces.strip(heartbeat.isolatedNamespace(), places.getTopic());
+            connection.tell(
+                    MOVE,
+                    Map.of("topic", topic, "group", group, "timestamp", "0", "isForce", "true"),
+                    ByteString.copyFromUtf8(
+                            Language.isCpp(heartbeat.frame.language())
+                                    ? tools.offsetList(topic, places.getOffsetsMap())
+                                    : tools.places(topic, places.getOffsetsMap())));
+            connection.later(
+                    RESET_NANOS,
+                    () -> connection.tell(MEMBERS_CHANGED, Map.of("consumerGroup", group), ByteString.EMPTY));
+        }
+
+        private void watchAgain(Request request, String why, Consumer<Optional<Status>> joined) {
+            log.debug("the members of a group are not known now group={} reason={}", group, why);
+            connection.later(AGAIN_NANOS, () -> watch(request, joined));
+        }
+
+        private FrameCall open(Request request) {
+            FrameCall call = connection.newCall(MessagingServiceGrpc.getTelemetryMethod(), this);
+            synchronized (this) {
+                telemetry = Optional.of(call);
+                opener = Optional.of(request);
+            }
+            call.start(request.headers(clientId(group)), FrameCall.ENDLESS);
+            return call;
+        }
+
+        private void live(Request request, Settings settings, Consumer<Optional<Status>> heard) {
+            request.call(
+                    MessagingServiceGrpc.getHeartbeatMethod(),
+                    request.clientId(group),
+                    HeartbeatRequest.newBuilder()
+                            .setClientType(settings.getClientType())
+                            .setGroup(settings.getSubscription().getGroup())
+                            .build(),
+                    PATIENCE,
+                    response -> heard.accept(
+                            Optional.of(response.getStatus()).filter(status -> status.getCode() != Code.OK)));
+        }
+
+        @Override
+        public void next(ByteString message) {
+            TelemetryCommand command;
+            try {
+                command = TelemetryCommand.parseFrom(message);
+            } catch (InvalidProtocolBufferException e) {
+                throw new IllegalStateException("a command of this process cannot be read", e);
+            }
+            if (command.hasSettings()) {
+                if (command.getSettings().hasSubscription()) {
+                    rules = rules(command.getSettings().getBackoffPolicy());
+                }
+                heard(Optional.empty());
+            } else if (command.getStatus().getCode() != Code.OK
+                    && command.getStatus().getCodeValue() != 0) {
+                heard(Optional.of(command.getStatus()));
+            }
+        }
+
+        private Retries.GroupRules rules(RetryPolicy policy) {
+            SettingsPolicy usual = SettingsPolicy.DEFAULT;
+            List<Long> delays = policy.getCustomizedBackoff().getNextList().stream()
+                    .map(delay -> delay.getSeconds() * 1000 + delay.getNanos() / 1_000_000)
+                    .toList();
+            return new Retries.GroupRules(
+                    policy.getMaxAttempts() == usual.deliveryAttempts()
+                            ? Optional.empty()
+                            : Optional.of(policy.getMaxAttempts() - 1),
+                    delays.equals(usual.redeliveryDelays().stream()
+                                    .map(Duration::toMillis)
+                                    .toList())
+                            ? List.of()
+                            : delays);
+        }
+
+        private void heard(Optional<Status> problem) {
+            List<Consumer<Optional<Status>>> all;
+            synchronized (this) {
+                all = new ArrayList<>(waiting);
+                waiting.clear();
+            }
+            all.forEach(each -> each.accept(problem));
+        }
+
+        /**
+         * The next heartbeat opens another one. A client that has said goodbye and comes back with the same name loses
+         * its first one, and gets the second one at once.
+         */
+        @Override
+        public void end(io.grpc.Status status) {
+            Optional<Request> again;
+            synchronized (this) {
+                again = status.isOk() && !ended ? opener : Optional.empty();
+                opener = Optional.empty();
+                telemetry = Optional.empty();
+            }
+            if (again.isPresent()) {
+                FrameCall call = open(again.get());
+                synchronized (this) {
+                    opener = Optional.empty();
+                }
+                call.send(TelemetryCommand.newBuilder()
+                        .setSettings(said.orElseThrow())
+                        .build()
+                        .toByteString());
+                return;
+            }
+            heard(Optional.of(Statuses.of(
+                    Code.HA_NOT_AVAILABLE, "the session ended: " + status.getDescription() + "; try again")));
+        }
+
+        void end() {
+            Optional<FrameCall> open;
+            Optional<Request> watch;
+            synchronized (this) {
+                ended = true;
+                forgetFilters();
+                open = telemetry;
+                watch = watching;
+            }
+            watch.ifPresent(Request::cancel);
+            open.ifPresent(call -> call.cancel(io.grpc.Status.CANCELLED));
+        }
+    }
+}

@@ -1,0 +1,84 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v2.FilterExpression;
+import io.argosy.server.remoting.ClassicConnection;
+import io.argosy.server.remoting.Frame;
+import io.argosy.server.remoting.Json;
+import io.argosy.server.remoting.Request;
+import io.argosy.server.remoting.RequestCode;
+import io.argosy.server.remoting.Result;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * The {@code subVersion} of each topic in one heartbeat of a consumer. A pull with a higher version may be for a filter
+ * that this replica has not received, because the Java client skips a heartbeat while another one is in flight. Any
+ * thread.
+ */
+final class SubscriptionVersions {
+
+    private final AtomicBoolean asking = new AtomicBoolean();
+
+    /** By topic; guarded by this, because pulls and responses of the client arrive on different threads. */
+    private final Map<String, Long> versions = new HashMap<>();
+
+    /** @param subscriptions the {@code subscriptionDataSet} of a heartbeat */
+    SubscriptionVersions(List<Json> subscriptions) {
+        for (Json entry : subscriptions) {
+            long version = version(entry);
+            if (version > 0) {
+                versions.put(entry.text("topic").orElse(""), version);
+            }
+        }
+    }
+
+    /** The C++ client sends the number as a string. */
+    private static long version(Json entry) {
+        return entry.text("subVersion")
+                .filter(text -> text.matches("\\d{1,18}"))
+                .map(Long::parseLong)
+                .orElseGet(() -> entry.number("subVersion"));
+    }
+
+    synchronized boolean isOutdated(String topic, long pullVersion) {
+        return pullVersion > versions.getOrDefault(topic, Long.MAX_VALUE);
+    }
+
+    /**
+     * Asks the client for its current subscription, and adopts the version if the filter is unchanged. Clients also
+     * raise the version at each rebalance, and their next heartbeat may be 30 seconds away.
+     */
+    void refresh(ClassicConnection connection, String group, String topic, FilterExpression known) {
+        if (!connection.takesMore() || !asking.compareAndSet(false, true)) {
+            return;
+        }
+        Map<String, String> fields =
+                Map.of("consumerGroup", group, "clientId", connection.state().clientId(group));
+        connection.ask(RequestCode.GET_CONSUMER_STATE.number(), fields, ByteString.EMPTY, response -> {
+            asking.set(false);
+            subscriptionsIn(response).stream()
+                    .filter(entry -> entry.text("topic").orElse("").equals(topic))
+                    .filter(entry -> Sessions.filter(entry).equals(known))
+                    .forEach(entry -> adopt(topic, version(entry)));
+        });
+    }
+
+    private synchronized void adopt(String topic, long version) {
+        versions.merge(topic, version, Math::max);
+    }
+
+    /** Returns none for an unusable response: pulls are then rejected until the next heartbeat. */
+    private static List<Json> subscriptionsIn(Frame response) {
+        if (response.code() != Result.DONE || response.body().size() > Request.TEXT_BYTES_MAX) {
+            return List.of();
+        }
+        try {
+            return Json.parse(response.body().toStringUtf8()).objects("subscriptionSet");
+        } catch (IllegalArgumentException notJson) {
+            return List.of();
+        }
+    }
+}

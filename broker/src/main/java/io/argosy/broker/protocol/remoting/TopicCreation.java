@@ -1,0 +1,62 @@
+package io.argosy.broker.protocol.remoting;
+
+import io.argosy.proto.v1.ClassicGrpc;
+import io.argosy.proto.v1.EnsureTopicRequest;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Status;
+import io.argosy.server.remoting.Request;
+import io.argosy.server.remoting.Result;
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * {@code createTopic} of an application. It sends the same request as {@code mqadmin updateTopic}, but usually has no
+ * operator permissions. Such a caller may create a topic if its first message would create the topic too.
+ */
+final class TopicCreation {
+
+    /** Clients wait for 6 s. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    private static final int READ_WRITE = 6;
+
+    private TopicCreation() {}
+
+    /** Returns a command that runs the operator's command, and falls back if the caller lacks the permission for it. */
+    static Consumer<Request> orAsProducer(Consumer<Request> asOperator) {
+        return request -> {
+            long queues = request.numberOr("writeQueueNums", 0);
+            if (queues == (int) queues
+                    && queues == request.numberOr("readQueueNums", 0)
+                    && request.numberOr("perm", READ_WRITE) == READ_WRITE
+                    && request.textOr("attributes", "").isEmpty()) {
+                request.onDenied(why -> request.next(() -> asProducer(request, (int) queues, why)));
+            }
+            asOperator.accept(request);
+        };
+    }
+
+    private static void asProducer(Request request, int queues, String denial) {
+        request.onDenied(why -> request.answer(Result.NO_RIGHT, why));
+        request.call(
+                ClassicGrpc.getEnsureTopicMethod(),
+                request.clientId(""),
+                EnsureTopicRequest.newBuilder()
+                        .setTopic(Request.resource(request.text("topic")))
+                        .setQueueCount(queues)
+                        .build(),
+                TIMEOUT,
+                response -> {
+                    Status status = response.getStatus();
+                    if (status.getCode() == Code.OK) {
+                        request.done(Map.of());
+                    } else {
+                        request.answer(
+                                Result.of(status),
+                                status.getMessage() + ". An operator can use 'argosy topic create' or 'argosy topic"
+                                        + " alter'. This client is not an operator: " + denial);
+                    }
+                });
+    }
+}

@@ -1,0 +1,54 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.timer.RecallHandle;
+import io.argosy.broker.log.RemotingParts;
+import io.argosy.proto.v1.ClassicPart;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
+import io.argosy.server.remoting.ClassicConnection;
+import io.argosy.server.remoting.Properties;
+import io.argosy.server.remoting.Routes;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/** Sends transaction status checks to remoting producers. */
+final class Transactions {
+
+    private static final int CHECK = 39;
+
+    private Transactions() {}
+
+    /** Returns the topic ID and ticket in the transaction ID of a half message; empty for any other text. */
+    static Optional<RecallHandle> halfMessage(String transactionId) {
+        return RecallHandle.decode(transactionId).filter(handle -> handle.dueMillis() == 0);
+    }
+
+    static void ask(ClassicConnection producer, OffsetIds ids, RecoverOrphanedTransactionCommand question) {
+        Message message = question.getMessage();
+        ClassicPart own = RemotingParts.of(message);
+        halfMessage(question.getTransactionId()).ifPresent(half -> {
+            String id = message.getSystemProperties().getMessageId();
+            OffsetIds.Id offsetId = ids.ofChecked(producer, half.ticket());
+            Map<String, String> properties = StoredForm.properties(message, own, Routes.CLUSTER);
+            properties.put(Properties.HALF, "true");
+            Map<String, String> fields = new HashMap<>();
+            fields.put("topic", message.getTopic().getName());
+            fields.put("tranStateTableOffset", Long.toString(half.topicId()));
+            fields.put("commitLogOffset", Long.toString(offsetId.position()));
+            fields.put("msgId", id);
+            fields.put("transactionId", id);
+            fields.put("offsetMsgId", offsetId.text());
+            // An official client may have sent it under the name of this group.
+            ByteString body = StoredForm.read(
+                    OpenBodies.alone(message),
+                    message.getTopic().getName(),
+                    properties,
+                    StoredForm.HALF,
+                    own,
+                    offsetId);
+            producer.tell(CHECK, fields, body);
+        });
+    }
+}

@@ -1,0 +1,325 @@
+package io.argosy.broker.protocol.remoting;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.broker.log.RemotingParts;
+import io.argosy.proto.v1.ClassicGrpc;
+import io.argosy.proto.v1.WatchMembersRequest;
+import io.argosy.proto.v1.WatchMembersResponse;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.FilterExpression;
+import io.argosy.proto.v2.HeartbeatRequest;
+import io.argosy.proto.v2.HeartbeatResponse;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SendMessageResponse;
+import io.argosy.proto.v2.SendResultEntry;
+import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.remoting.Frame;
+import io.argosy.server.remoting.Properties;
+import io.argosy.server.remoting.Request;
+import io.argosy.server.remoting.RequestCode;
+import io.argosy.server.remoting.Result;
+import io.argosy.server.session.TelemetryStreams.Offered;
+import io.argosy.wire.grpc.RawBytesMarshaller;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.protocol.Statuses;
+import io.grpc.BindableService;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.StreamObserver;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What clients say of their groups, at a broker whose leader refuses the group {@code foreign}. */
+@Timeout(60)
+class HeartbeatsTest {
+
+    private static final int HEARTBEAT = 34;
+    private static final int UNREGISTER = 35;
+
+    private final Sessions sessions = new Sessions();
+
+    /** Users in whose name the leader was asked for members. */
+    private final List<String> watchers = new CopyOnWriteArrayList<>();
+
+    private TestDoor door;
+
+    @BeforeEach
+    void start() throws Exception {
+        door = TestDoor.open(
+                1, List.of(bytes(sessions), ServerInterceptors.intercept(bytes(new Leader()), new Watchers())));
+    }
+
+    @AfterEach
+    void stop() {
+        door.close();
+    }
+
+    private static ServerServiceDefinition bytes(BindableService service) {
+        return ServerInterceptors.useMarshalledMessages(service.bindService(), RawBytesMarshaller.INSTANCE);
+    }
+
+    private static final class Sessions extends MessagingServiceGrpc.MessagingServiceImplBase {
+
+        volatile Message sent = Message.getDefaultInstance();
+
+        @Override
+        public void sendMessage(SendMessageRequest request, StreamObserver<SendMessageResponse> answer) {
+            sent = request.getMessages(0);
+            answer.onNext(SendMessageResponse.newBuilder()
+                    .setStatus(Statuses.OK)
+                    .addEntries(SendResultEntry.newBuilder().setStatus(Statuses.OK))
+                    .build());
+            answer.onCompleted();
+        }
+
+        @Override
+        public StreamObserver<TelemetryCommand> telemetry(StreamObserver<TelemetryCommand> answers) {
+            return new StreamObserver<>() {
+                @Override
+                public void onNext(TelemetryCommand command) {
+                    answers.onNext(command);
+                }
+
+                @Override
+                public void onError(Throwable cause) {}
+
+                @Override
+                public void onCompleted() {
+                    answers.onCompleted();
+                }
+            };
+        }
+
+        @Override
+        public void heartbeat(HeartbeatRequest request, StreamObserver<HeartbeatResponse> answer) {
+            answer.onNext(HeartbeatResponse.newBuilder().setStatus(Statuses.OK).build());
+            answer.onCompleted();
+        }
+    }
+
+    private static final class Leader extends ClassicGrpc.ClassicImplBase {
+        @Override
+        public void watchMembers(WatchMembersRequest request, StreamObserver<WatchMembersResponse> answer) {
+            if (request.getKnownCount() > 0) {
+                return; // Nothing changes.
+            }
+            boolean foreign = request.getGroup().getName().equals("foreign")
+                    || request.getTopicsList().stream().map(Resource::getName).anyMatch("secret"::equals);
+            answer.onNext(WatchMembersResponse.newBuilder()
+                    .setStatus(foreign ? Statuses.of(Code.FORBIDDEN, "no right") : Statuses.OK)
+                    .addMembers("a")
+                    .build());
+            answer.onCompleted();
+        }
+    }
+
+    private final class Watchers implements ServerInterceptor {
+        @Override
+        public <Q, A> ServerCall.Listener<Q> interceptCall(
+                ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+            watchers.add(ClientHeaders.of(headers).certifiedUser());
+            return next.startCall(call, headers);
+        }
+    }
+
+    /**
+     * Its user was created while it ran. A member without a user is refused once access control is on, and then gets no
+     * queues.
+     */
+    @Test
+    void aMemberJoinsAgainAsTheUserThatItsKeyNamesNow() throws Exception {
+        String said = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumer("own", "t", "a = 1") + "]}";
+        try (TestDoor.Client client = door.connect()) {
+            client.ask(HEARTBEAT, Map.of(), said);
+            assertThat(watchers).containsOnly("");
+
+            assertThat(client.ask(HEARTBEAT, Map.of("AccessKey", "shop"), said).code())
+                    .isEqualTo(Result.DONE);
+
+            assertThat(watchers).contains("shop");
+        }
+    }
+
+    private Frame heartbeat(TestDoor.Client client, String... consumers) throws Exception {
+        return client.ask(
+                HEARTBEAT, Map.of(), "{\"clientID\":\"a\",\"consumerDataSet\":[" + String.join(",", consumers) + "]}");
+    }
+
+    private static String consumer(String group, String topic, String filter) {
+        return "{\"groupName\":\"" + group + "\",\"subscriptionDataSet\":[{\"topic\":\"" + topic
+                + "\",\"expressionType\":\"SQL92\",\"subString\":\"" + filter + "\"}]}";
+    }
+
+    @Test
+    void whatAClientWantsCountsForItsGroupOnlyIfItHasTheRight() throws Exception {
+        try (TestDoor.Client client = door.connect()) {
+            heartbeat(client, consumer("own", "t", "a = 1"));
+            assertThat(door.clients.filters.find("own", "t").orElseThrow().getExpression())
+                    .isEqualTo("a = 1");
+
+            for (String filter : List.of("a = 1", "a = 1", "a = 2")) {
+                heartbeat(client, consumer("own", "t", "a = 1"), consumer("foreign", "t", filter));
+                assertThat(door.clients.filters.find("foreign", "t")).isEmpty();
+            }
+
+            heartbeat(client, consumer("own", "t", "a = 3"));
+            assertThat(door.clients.filters.find("own", "t").orElseThrow().getExpression())
+                    .isEqualTo("a = 3");
+            assertThat(heartbeat(client, consumer("own", "secret", "a = 4")).code())
+                    .isEqualTo(Result.NO_RIGHT);
+            assertThat(door.clients.filters.find("own", "secret")).isEmpty();
+        }
+    }
+
+    @Test
+    void aProducerIsAskedAboutTransactionsWhileThereIsRoomForTheQuestion() throws Exception {
+        RecoverOrphanedTransactionCommand question = RecoverOrphanedTransactionCommand.getDefaultInstance();
+        try (TestDoor.Client client = door.connect()) {
+            client.ask(HEARTBEAT, Map.of(), "{\"clientID\":\"a\",\"producerDataSet\":[{\"groupName\":\"p\"}]}");
+
+            assertThat(door.clients.ask("p", "t", "", question)).isEqualTo(Offered.SENT);
+            assertThat(door.clients.ask("other", "t", "", question)).isEqualTo(Offered.GONE);
+            door.limits.answers().takeAnyway(door.limits.answers().max());
+            assertThat(door.clients.ask("p", "t", "", question)).isEqualTo(Offered.BUSY);
+        }
+    }
+
+    /** Clients of two users have one name, and a third one answers. */
+    @Test
+    void anAnswerGoesToTheClientThatAskedAndToNoOtherOfItsName() throws Exception {
+        String name = "{\"clientID\":\"10.0.0.1@7\"}";
+        String question = Properties.text(Map.of(Properties.REPLY_TO, "10.0.0.1@7"));
+        try (TestDoor.Client thief = door.connect();
+                TestDoor.Client shop = door.connect();
+                TestDoor.Client other = door.connect()) {
+            thief.ask(HEARTBEAT, Map.of("AccessKey", "thief"), name);
+            shop.ask(HEARTBEAT, Map.of("AccessKey", "shop"), name);
+            thief.ask(HEARTBEAT, Map.of("AccessKey", "thief"), name);
+            shop.ask(
+                    RequestCode.SEND.number(),
+                    Map.of("AccessKey", "shop", "topic", "t", "producerGroup", "p", "properties", question),
+                    "why");
+
+            String to = StoredForm.properties(sessions.sent, RemotingParts.of(sessions.sent), "")
+                    .getOrDefault(Properties.REPLY_TO, "");
+            other.send(
+                    RequestCode.REPLY.number(),
+                    Map.of("AccessKey", "other", "properties", Properties.text(Map.of(Properties.REPLY_TO, to))),
+                    "because");
+
+            Frame pushed = shop.next();
+            assertThat(pushed.body().toStringUtf8()).isEqualTo("because");
+            assertThat(pushed.fields()).doesNotContainKey("AccessKey");
+        }
+    }
+
+    @Test
+    void aConnectionHasRoomForSoManyGroups() throws Exception {
+        try (TestDoor.Client client = door.connect()) {
+            String[] groups = IntStream.range(0, io.argosy.broker.protocol.remoting.Sessions.GROUPS_MAX)
+                    .mapToObj(i -> consumer("g" + i, "t", "a = 1"))
+                    .toArray(String[]::new);
+            assertThat(heartbeat(client, groups).code()).isEqualTo(Result.DONE);
+            assertThat(heartbeat(client, consumer("g0", "t", "a = 2")).code()).isEqualTo(Result.DONE);
+
+            Frame refused = heartbeat(client, consumer("more", "t", "a = 1"));
+
+            assertThat(refused.code()).isEqualTo(Result.ILLEGAL);
+            assertThat(refused.remark()).contains("256 groups");
+        }
+    }
+
+    @Test
+    void subscriptionsOfAConnectionHaveALimitTogether() throws Exception {
+        String half = "x".repeat(Request.TEXT_BYTES_MAX / 2);
+        try (TestDoor.Client client = door.connect()) {
+            assertThat(heartbeat(client, consumer("g1", "t", half)).code()).isEqualTo(Result.DONE);
+            assertThat(heartbeat(client, consumer("g1", "t", half)).code()).isEqualTo(Result.DONE);
+
+            assertThat(heartbeat(client, consumer("g2", "t", half)).code()).isEqualTo(Result.ILLEGAL);
+            assertThat(heartbeat(client, consumer("g1", "t", half + half)).remark())
+                    .contains("524288 are allowed");
+        }
+    }
+
+    @Test
+    void aFilterIsDroppedWithTheLastMemberOfItsGroup() throws Exception {
+        try (TestDoor.Client first = door.connect()) {
+            heartbeat(first, consumer("own", "t", "a = 1"));
+            try (TestDoor.Client second = door.connect()) {
+                heartbeat(second, consumer("own", "t", "a = 2"));
+                assertThat(sqlFilter("own")).contains("a = 2");
+            }
+            await().until(() -> sqlFilter("own").equals(Optional.of("a = 1")));
+
+            first.ask(UNREGISTER, Map.of("clientID", "a", "consumerGroup", "own"), "");
+
+            await().until(() -> sqlFilter("own").isEmpty());
+            assertThat(door.limits.sessions().taken()).isZero();
+        }
+    }
+
+    private Optional<String> sqlFilter(String group) {
+        return door.clients.filters.find(group, "t").map(FilterExpression::getExpression);
+    }
+
+    /** Sessions that the leader rejects take memory, too. */
+    @ParameterizedTest
+    @ValueSource(strings = {"own", "foreign"})
+    void theSubscriptionsOfAUserAreLimitedOverAllOfItsConnections(String group) throws Exception {
+        ByteBudget memory = door.limits.sessions();
+        memory.takeAnyway(memory.max() * 5 / 8); // Leaves room for fewer than ten of the heartbeats below.
+        String large = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumer(group, "t", "x".repeat(250_000)) + "]}";
+        String small = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumer("own", "t", "a = 1") + "]}";
+        List<TestDoor.Client> clients = new ArrayList<>();
+        try (TestDoor.Client shop = door.connect()) {
+            Frame response;
+            do {
+                clients.add(door.connect());
+                response = clients.get(clients.size() - 1).ask(HEARTBEAT, Map.of("AccessKey", "tenant"), large);
+            } while (response.code() != Result.BUSY && clients.size() < 10);
+
+            assertThat(response.remark()).contains("session memory");
+            assertThat(clients.get(0)
+                            .ask(HEARTBEAT, Map.of("AccessKey", "tenant"), large)
+                            .remark())
+                    .doesNotContain("session memory");
+            assertThat(shop.ask(HEARTBEAT, Map.of("AccessKey", "shop"), small).code())
+                    .isEqualTo(Result.DONE);
+        } finally {
+            for (TestDoor.Client client : clients) {
+                client.close();
+            }
+        }
+        await().until(() -> memory.taken() == memory.max() * 5 / 8);
+    }
+
+    @Test
+    void aNameServerTakesNone() throws Exception {
+        try (TestDoor nameServer = TestDoor.open(0, List.of());
+                TestDoor.Client client = nameServer.connect()) {
+            assertThat(heartbeat(client, consumer("g", "t", "a = 1")).remark()).contains("to brokers");
+        }
+    }
+}

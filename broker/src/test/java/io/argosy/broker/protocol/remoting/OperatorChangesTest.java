@@ -1,0 +1,235 @@
+package io.argosy.broker.protocol.remoting;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.ClassicGrpc;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.ConfigureGroupResponse;
+import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.proto.v1.SeekGroupResponse;
+import io.argosy.proto.v1.SoughtPlaces;
+import io.argosy.proto.v1.SoughtQueue;
+import io.argosy.proto.v1.WatchMembersRequest;
+import io.argosy.proto.v1.WatchMembersResponse;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.GetOffsetRequest;
+import io.argosy.proto.v2.GetOffsetResponse;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.PullMessageRequest;
+import io.argosy.proto.v2.PullMessageResponse;
+import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.server.remoting.Frame;
+import io.argosy.server.remoting.Json;
+import io.argosy.server.remoting.Language;
+import io.argosy.server.remoting.RequestCode;
+import io.argosy.server.remoting.Result;
+import io.argosy.wire.grpc.RawBytesMarshaller;
+import io.argosy.wire.protocol.Statuses;
+import io.grpc.ServerInterceptors;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The changes of {@code mqadmin} and the offsets of remoting consumers, at a follower. */
+@Timeout(60)
+class OperatorChangesTest {
+
+    private static final int RESET_OFFSETS = 220;
+
+    private final List<SeekGroupRequest> seeks = new CopyOnWriteArrayList<>();
+    private final List<ConfigureGroupRequest> configured = new CopyOnWriteArrayList<>();
+    private TestDoor door;
+    private TestDoor.Client client;
+
+    @BeforeEach
+    void start() throws Exception {
+        door = TestDoor.open(
+                2,
+                Stream.of(new Admin(), new Members(), new Messaging())
+                        .map(service -> ServerInterceptors.useMarshalledMessages(
+                                service.bindService(), RawBytesMarshaller.INSTANCE))
+                        .toList());
+        client = door.connect();
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        client.close();
+        door.close();
+    }
+
+    private static <A> void answer(StreamObserver<A> call, A answer) {
+        call.onNext(answer);
+        call.onCompleted();
+    }
+
+    private final class Admin extends AdminGrpc.AdminImplBase {
+
+        /** The tool has already committed the offset. */
+        @Override
+        public void seekGroup(SeekGroupRequest request, StreamObserver<SeekGroupResponse> call) {
+            seeks.add(request);
+            answer(
+                    call,
+                    SeekGroupResponse.newBuilder()
+                            .addQueues(SoughtQueue.newBuilder().setFromOffset(3).setToOffset(3))
+                            .build());
+        }
+
+        @Override
+        public void configureGroup(ConfigureGroupRequest request, StreamObserver<ConfigureGroupResponse> call) {
+            configured.add(request);
+            answer(call, ConfigureGroupResponse.getDefaultInstance());
+        }
+    }
+
+    /** Reports an offset reset to each member that joins. */
+    private static final class Members extends ClassicGrpc.ClassicImplBase {
+        @Override
+        public void watchMembers(WatchMembersRequest request, StreamObserver<WatchMembersResponse> call) {
+            if (request.getKnownCount() == 0) {
+                answer(
+                        call,
+                        WatchMembersResponse.newBuilder()
+                                .setStatus(Statuses.OK)
+                                .addMembers("a")
+                                .addSought(
+                                        SoughtPlaces.newBuilder().setTopic("t").putOffsets(1, 7))
+                                .build());
+            }
+        }
+    }
+
+    private static final class Messaging extends MessagingServiceGrpc.MessagingServiceImplBase {
+        @Override
+        public StreamObserver<TelemetryCommand> telemetry(StreamObserver<TelemetryCommand> answers) {
+            return answers; // All settings are confirmed.
+        }
+
+        @Override
+        public void getOffset(GetOffsetRequest request, StreamObserver<GetOffsetResponse> call) {
+            answer(
+                    call,
+                    GetOffsetResponse.newBuilder()
+                            .setStatus(Statuses.of(Code.HA_NOT_AVAILABLE, "no leader"))
+                            .build());
+        }
+
+        /** The queue ends at offset 5. */
+        @Override
+        public void pullMessage(PullMessageRequest request, StreamObserver<PullMessageResponse> call) {
+            call.onNext(PullMessageResponse.newBuilder()
+                    .setStatus(Statuses.of(Code.OFFSET_NOT_FOUND, "out of range"))
+                    .build());
+            answer(call, PullMessageResponse.newBuilder().setNextOffset(5).build());
+        }
+    }
+
+    private void sendAsCpp(int code, Map<String, String> fields, String text) throws IOException {
+        ByteString body = ByteString.copyFromUtf8(text);
+        Frame frame = new Frame(true, code, Language.number("CPP"), 63, 1, 0, "", fields, body);
+        client.socket.getOutputStream().write(frame.encodeHead());
+        client.socket.getOutputStream().write(body.toByteArray());
+    }
+
+    private static String heartbeat(String consumerFields) {
+        return "{\"clientID\":\"a\",\"consumerDataSet\":[{\"groupName\":\"g\"," + consumerFields + "}]}";
+    }
+
+    @Test
+    void aFailedOffsetQueryMakesTheCppClientRetry() throws IOException {
+        sendAsCpp(
+                RequestCode.GET_COMMITTED_OFFSET.number(),
+                Map.of("consumerGroup", "g", "topic", "t", "queueId", "0"),
+                "");
+
+        Frame response = client.next();
+
+        assertThat(response.code()).isEqualTo(Result.DONE);
+        assertThat(response.fields()).containsEntry("offset", "-2");
+    }
+
+    @Test
+    void theCppClientGetsAnOffsetResetAsAList() throws IOException {
+        sendAsCpp(34, Map.of(), heartbeat("\"consumeType\":1,\"messageModel\":1"));
+
+        Frame reset = client.next();
+        while (reset.code() != RESET_OFFSETS) {
+            reset = client.next();
+        }
+
+        assertThat(Json.parse(reset.body().toStringUtf8()).objects("offsetTable"))
+                .extracting(Json::texts)
+                .containsExactly(Map.of("brokerName", "g1", "topic", "t", "queueId", "1", "offset", "7"));
+    }
+
+    @Test
+    void aBroadcastConsumerBeyondTheEndContinuesAtTheFirstMessage() throws IOException {
+        Map<String, String> pull = Map.of("consumerGroup", "g", "topic", "t", "queueId", "0", "queueOffset", "9");
+        assertThat(client.ask(11, pull, "").code()).isEqualTo(Result.MOVED);
+        client.ask(34, Map.of(), heartbeat("\"messageModel\":\"BROADCASTING\""));
+
+        Frame response = client.ask(11, pull, "");
+
+        assertThat(response.code()).isEqualTo(Result.FILTERED);
+        assertThat(response.fields()).containsEntry("nextBeginOffset", "0");
+    }
+
+    @Test
+    void aResetOfOneQueueToAnOffsetIsAppliedWithoutForceAndAtAnyReplica() throws IOException {
+        Frame response = client.ask(
+                222,
+                Map.of("group", "g", "topic", "t", "timestamp", "0", "queueId", "0", "offset", "3", "isForce", "false"),
+                "");
+
+        assertThat(response.code()).isEqualTo(Result.DONE);
+        assertThat(seeks)
+                .containsExactly(SeekGroupRequest.newBuilder()
+                        .setGroup("g")
+                        .setTopic("t")
+                        .setQueueId(0)
+                        .setOffset(3)
+                        .build());
+    }
+
+    @Test
+    void differentReadAndWriteQueueCountsAreRejected() throws IOException {
+        for (String write : List.of("4", "16")) {
+            Frame response = client.ask(17, Map.of("topic", "t", "readQueueNums", "8", "writeQueueNums", write), "");
+
+            assertThat(response.code()).isEqualTo(Result.ILLEGAL);
+            assertThat(response.remark()).contains("the same number to -r and -w");
+        }
+    }
+
+    private Frame updateGroup(String fields) throws IOException {
+        return client.ask(200, Map.of(), "{\"groupName\":\"g\",\"retryMaxTimes\":16," + fields + "}");
+    }
+
+    @Test
+    void aRetryPolicyBecomesTheDelaysOfTheGroup() throws IOException {
+        updateGroup("\"groupRetryPolicy\":{\"type\":\"CUSTOMIZED\"}");
+        updateGroup("\"groupRetryPolicy\":{\"type\":\"CUSTOMIZED\",\"customizedRetryPolicy\":{\"next\":[100,700]}}");
+        updateGroup("\"groupRetryPolicy\":{\"type\":\"EXPONENTIAL\","
+                + "\"exponentialRetryPolicy\":{\"initial\":100,\"max\":500,\"multiplier\":2}}");
+
+        assertThat(configured.get(0).hasDelays()).isFalse();
+        assertThat(configured.get(1).getDelays().getMillisList()).containsExactly(100L, 700L);
+        assertThat(configured.get(2).getDelays().getMillisList()).containsExactly(100L, 200L, 400L, 500L);
+    }
+
+    @Test
+    void aGroupWithoutRetryQueuesIsRejected() throws IOException {
+        assertThat(updateGroup("\"retryQueueNums\":0").remark()).contains("set retryMaxTimes to 0");
+        assertThat(configured).isEmpty();
+    }
+}

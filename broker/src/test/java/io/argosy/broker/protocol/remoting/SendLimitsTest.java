@@ -1,0 +1,233 @@
+package io.argosy.broker.protocol.remoting;
+
+import static io.argosy.server.remoting.RemotingSocket.SEND;
+import static io.argosy.server.remoting.RemotingSocket.batchOf;
+import static io.argosy.server.remoting.RemotingSocket.compressedZeros;
+import static io.argosy.server.remoting.RemotingSocket.sendFields;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SendMessageResponse;
+import io.argosy.proto.v2.Status;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.listener.ClientPort;
+import io.argosy.server.remoting.Properties;
+import io.argosy.server.remoting.RemotingSocket;
+import io.argosy.server.remoting.RemotingSocket.Received;
+import io.argosy.server.remoting.Result;
+import io.argosy.wire.grpc.RawBytesMarshaller;
+import io.argosy.wire.protocol.Statuses;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.netty.shaded.io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The work that a send of a remoting client can cause, and the codes with which it is rejected. */
+@Timeout(60)
+class SendLimitsTest {
+
+    private static final Map<String, String> COMPRESSED = sendFields("t", "sysFlag", "1");
+    private static final Map<String, String> BATCH = sendFields("t", "batch", "true");
+
+    private final Leader leader = new Leader();
+    private TestDoor door;
+
+    @BeforeEach
+    void start() throws Exception {
+        door = TestDoor.open(
+                1,
+                List.of(ServerInterceptors.useMarshalledMessages(
+                        ServerInterceptors.intercept(leader, leader), RawBytesMarshaller.INSTANCE)));
+        door.time = InstantSource.fixed(Instant.now());
+    }
+
+    @AfterEach
+    void stop() {
+        door.close();
+    }
+
+    private static final class Leader extends MessagingServiceGrpc.MessagingServiceImplBase
+            implements ServerInterceptor {
+
+        volatile List<Message> messages = List.of();
+        volatile Status status = Statuses.OK;
+        volatile boolean encrypted;
+
+        @Override
+        public void sendMessage(SendMessageRequest request, StreamObserver<SendMessageResponse> answer) {
+            messages = request.getMessagesList();
+            SendMessageResponse.Builder response =
+                    SendMessageResponse.newBuilder().setStatus(status);
+            messages.forEach(message -> response.addEntriesBuilder().setStatus(status));
+            answer.onNext(response.build());
+            answer.onCompleted();
+        }
+
+        @Override
+        public <Q, A> ServerCall.Listener<Q> interceptCall(
+                ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+            encrypted = ClientConnection.isEncrypted(call);
+            return next.startCall(call, headers);
+        }
+    }
+
+    private RemotingSocket connect(String user) throws IOException {
+        return new RemotingSocket(door.port(), user, "secret");
+    }
+
+    @Test
+    void aCompressedBodyIsStoredUncompressedUpToTheMaximumSize() throws Exception {
+        try (RemotingSocket client = connect("shop")) {
+            assertThat(client.call(SEND, COMPRESSED, compressedZeros(100_000)).code())
+                    .isEqualTo(Result.DONE);
+            assertThat(leader.messages.get(0).getBody()).isEqualTo(ByteString.copyFrom(new byte[100_000]));
+
+            Received rejection = client.call(SEND, COMPRESSED, compressedZeros(ClientPort.BODY_BYTES_MAX + 1));
+
+            assertThat(rejection.code()).isEqualTo(Result.ILLEGAL);
+            assertThat(rejection.remark()).contains("4194304");
+        }
+    }
+
+    /** The flags are those of zlib, LZ4 and Zstandard; the body begins like an LZ4 frame of an unknown version. */
+    @ParameterizedTest
+    @ValueSource(strings = {"1", "257", "513"})
+    void aCorruptBodyIsRejectedAsIllegal(String systemFlag) throws Exception {
+        try (RemotingSocket client = connect("shop")) {
+            Received rejection =
+                    client.call(SEND, sendFields("t", "sysFlag", systemFlag), ByteString.fromHex("04224d180000000000"));
+
+            assertThat(rejection.code()).isEqualTo(Result.ILLEGAL);
+            assertThat(rejection.remark()).contains("cannot be decompressed");
+        }
+    }
+
+    @Test
+    void aUserThatExceedsItsExpansionRateCanSendOnlyMessagesThatExpandLittle() throws Exception {
+        ByteString corrupt = ByteString.copyFromUtf8("charged as the largest body");
+        ByteString large = compressedZeros(1 << 20);
+        try (RemotingSocket tenant = connect("tenant");
+                RemotingSocket sameUser = connect("tenant");
+                RemotingSocket shop = connect("shop")) {
+            for (int i = 0; i < 33; i++) {
+                tenant.call(SEND, COMPRESSED, corrupt);
+            }
+
+            assertThat(sameUser.call(SEND, COMPRESSED, large).code()).isEqualTo(Result.UNAVAILABLE);
+            assertThat(sameUser.call(SEND, BATCH, batchOf(1_000)).remark()).contains("128 MiB per second");
+            assertThat(leader.messages).isEmpty();
+            assertThat(sameUser.call(SEND, COMPRESSED, compressedZeros(60_000)).code())
+                    .isEqualTo(Result.DONE);
+            assertThat(shop.call(SEND, COMPRESSED, large).code()).isEqualTo(Result.DONE);
+
+            door.later = Duration.ofSeconds(1);
+            assertThat(sameUser.call(SEND, COMPRESSED, large).code()).isEqualTo(Result.DONE);
+        }
+    }
+
+    @Test
+    void theMessagesOfABatchReachTheLeaderInOrder() throws Exception {
+        try (RemotingSocket client = connect("shop")) {
+            Received response = client.call(SEND, BATCH, batchOf(3));
+
+            assertThat(response.fields().getOrDefault("msgId", "").split(",", -1))
+                    .hasSize(3);
+            assertThat(leader.messages)
+                    .extracting(message -> (int) message.getBody().byteAt(0))
+                    .containsExactly(0, 1, 2);
+        }
+    }
+
+    @Test
+    void aBatchIsLimitedInMessagesAndInItsStoredSize() throws Exception {
+        try (RemotingSocket client = connect("shop")) {
+            Received tooMany = client.call(SEND, BATCH, batchOf(200_000));
+            Received tooLarge = client.call(SEND, sendFields("t".repeat(60_000), "batch", "true"), batchOf(60_000));
+            Received truncated = client.call(SEND, BATCH, batchOf(2).substring(0, 40));
+
+            assertThat(List.of(tooMany, tooLarge, truncated))
+                    .extracting(Received::code)
+                    .containsOnly(Result.ILLEGAL);
+            assertThat(tooMany.remark()).contains("more than 65535 messages");
+            assertThat(tooLarge.remark()).contains("5242880 bytes");
+            assertThat(leader.messages).isEmpty();
+        }
+    }
+
+    /** Quadratic parsing would take hours. */
+    @Test
+    void propertiesWithoutValuesAreParsedInLinearTime() {
+        assertThat(Properties.parse("\2".repeat(20_000_000) + "name\1value"))
+                .containsExactly(Map.entry("name", "value"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "HA_NOT_AVAILABLE, no leader, 14",
+        "TOO_MANY_REQUESTS, the request memory is full, 14",
+        "TOO_MANY_REQUESTS, user has used up its quota, 2"
+    })
+    void aSendThatAnotherBrokerCouldAcceptGetsACodeThatEveryProducerRetries(Code code, String reason, int expected)
+            throws Exception {
+        leader.status = Statuses.of(code, reason);
+        try (RemotingSocket client = connect("shop")) {
+            assertThat(client.call(SEND, sendFields("t"), "body").code()).isEqualTo(expected);
+        }
+    }
+
+    @Test
+    void aNameServerRejectsSendsAndLargeFramesWithoutReadingThem() throws Exception {
+        try (TestDoor nameServer = TestDoor.open(0, List.of());
+                RemotingSocket client = new RemotingSocket(nameServer.port(), "", "")) {
+            nameServer.limits.requests().takeAnyway(nameServer.limits.requests().max());
+
+            assertThat(List.of(
+                            client.call(SEND, COMPRESSED, "not compressed"),
+                            client.call(RemotingSocket.REPLY, Map.of(), "reply"),
+                            client.call(SEND, BATCH, batchOf(200_000)),
+                            client.call(105, Map.of("topic", "t"), batchOf(10_000))))
+                    .allSatisfy(response -> assertThat(response.remark()).contains("send them to a broker"));
+            assertThat(client.call(105, Map.of("topic", "t"), "").code()).isEqualTo(Result.DONE);
+        }
+    }
+
+    /** Operator requests from other machines are accepted only if they are encrypted. */
+    @Test
+    void theCallOfAFrameIsEncryptedIfItsConnectionIs() throws Exception {
+        SSLContext trusting = SSLContext.getInstance("TLS");
+        trusting.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
+        try (RemotingSocket plaintext = connect("shop");
+                RemotingSocket tls = new RemotingSocket(
+                        trusting.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), door.port()),
+                        "shop",
+                        "secret")) {
+            tls.call(SEND, sendFields("t"), "body");
+            assertThat(leader.encrypted).isTrue();
+
+            plaintext.call(SEND, sendFields("t"), "body");
+            assertThat(leader.encrypted).isFalse();
+        }
+    }
+}

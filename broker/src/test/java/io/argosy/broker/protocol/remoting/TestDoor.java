@@ -1,0 +1,265 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.remoting.TopicNumbers;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.Status;
+import io.argosy.server.listener.ClientLimits;
+import io.argosy.server.listener.ClientPort;
+import io.argosy.server.listener.ServerTls;
+import io.argosy.server.remoting.ClassicAudit;
+import io.argosy.server.remoting.ClassicClients;
+import io.argosy.server.remoting.ClassicKeys;
+import io.argosy.server.remoting.Frame;
+import io.argosy.wire.access.Identity;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.route.RouteSource;
+import io.argosy.wire.tls.SelfSignedCertificate;
+import io.grpc.Server;
+import io.grpc.ServerServiceDefinition;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** A port for classic clients before services of a test. */
+final class TestDoor implements AutoCloseable {
+
+    /** The leader does not take classic clients. */
+    private static final RouteSource.Group GROUP = new RouteSource.Group(
+            "g1",
+            Optional.empty(),
+            1,
+            Optional.of(1),
+            List.of(replica(1, false), replica(2, true), replica(3, true)),
+            Optional.empty());
+
+    static final TopicNumbers NO_TOPICS = new TopicNumbers() {
+        @Override
+        public boolean areEnabled() {
+            return false;
+        }
+
+        @Override
+        public int numberOf(String topic) {
+            return UNKNOWN;
+        }
+
+        @Override
+        public Optional<String> topicOf(int number) {
+            return Optional.empty();
+        }
+    };
+
+    private static final MessageFinder NO_MESSAGES = new MessageFinder() {
+        @Override
+        public void find(Query query, Consumer<List<Message>> answer, Consumer<String> failed) {
+            answer.accept(List.of());
+        }
+
+        @Override
+        public void at(
+                String topic, int queueId, long offset, Consumer<List<Message>> answer, Consumer<String> failed) {
+            answer.accept(List.of());
+        }
+    };
+
+    /** Returns a gate for a server without users and quotas. */
+    private static ProducerGate openGate() {
+        byte[] key = new byte[32];
+        new SecureRandom().nextBytes(key);
+        return new ProducerGate() {
+            @Override
+            public Optional<Status> sendRejection(String user, String clientId, String address, String topic) {
+                return Optional.empty();
+            }
+
+            @Override
+            public Optional<Status> chargeReply(String user, int bytes) {
+                return Optional.empty();
+            }
+
+            @Override
+            public List<byte[]> replyKeys() {
+                return List.of(key);
+            }
+
+            @Override
+            public boolean signsReplyAddresses() {
+                return true;
+            }
+        };
+    }
+
+    private static RouteSource.Replica replica(int id, boolean classic) {
+        return new RouteSource.Replica(id, "b" + id, 10911, "b" + id + ":1", true, 0, classic, false);
+    }
+
+    final List<ClassicAudit.Event> audited = new CopyOnWriteArrayList<>();
+
+    /** Each user signs with its name alone. */
+    private final ClassicKeys keys = new ClassicKeys() {
+        @Override
+        public ClassicAudit audit() {
+            return audited::add;
+        }
+
+        @Override
+        public Identity identify(String accessKey, ByteString signed, String signature, boolean operator) {
+            return accessKey.isEmpty() ? Identity.NONE : new Identity(accessKey, "");
+        }
+
+        @Override
+        public boolean mayManage(String user, String group) {
+            return user.equals("manager");
+        }
+
+        @Override
+        public boolean mayRead(String user, String topic) {
+            return !topic.equals("private") || user.equals("manager");
+        }
+
+        @Override
+        public boolean mayWrite(String user, String topic) {
+            return true;
+        }
+    };
+
+    final ClassicClients protocol;
+    final ConnectedClients clients;
+    final ClientLimits limits = ClientLimits.of(32 << 20, 32 << 20, 100);
+    volatile Optional<String> closed = Optional.empty();
+    volatile List<RouteSource.Group> otherGroups = List.of();
+    /** How far the server's clock is ahead of {@link #time}. */
+    volatile Duration later = Duration.ZERO;
+
+    /** The base clock of the server. The server's time is this time plus {@link #later}. */
+    volatile InstantSource time = InstantSource.system();
+
+    private final Server server;
+
+    private TestDoor(int self, List<ServerServiceDefinition> services, MessageFinder finder) throws Exception {
+        RouteSource routes = new RouteSource() {
+            @Override
+            public List<Group> groups() {
+                return Stream.concat(Stream.of(GROUP), otherGroups.stream()).toList();
+            }
+
+            @Override
+            public List<Place> places(String topic) {
+                return topic.equals("t") ? List.of(new Place(GROUP, 4, List.of(MessageType.NORMAL))) : List.of();
+            }
+        };
+        ClassicClients.Parts common = new ClassicClients.Parts(
+                services,
+                routes,
+                () -> Namespaces.NONE,
+                keys,
+                () -> time.instant().plus(later));
+        RemotingHandlers handlers = new RemotingHandlers(
+                common,
+                new RemotingHandlers.Parts(
+                        self,
+                        "g1",
+                        (topic, queueId) -> new QueueEnds.Ends(0, 0),
+                        Map::of,
+                        NO_TOPICS,
+                        finder,
+                        group -> group.equals("brief") ? 3 : 17,
+                        () -> ServerServiceDefinition.builder("none").build(),
+                        () -> closed,
+                        openGate(),
+                        host -> CompletableFuture.completedFuture(List.of())));
+        clients = handlers.clients;
+        protocol = self == 0 ? new ClassicClients(common, Optional.empty()) : handlers.protocol();
+        server = ClientPort.builder(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        ServerTls.of(SelfSignedCertificate.create("test", Instant.now(), new SecureRandom())),
+                        limits,
+                        Optional.of(protocol))
+                .build()
+                .start();
+    }
+
+    /** @param services over bytes */
+    static TestDoor open(int self, List<ServerServiceDefinition> services) throws Exception {
+        return new TestDoor(self, services, NO_MESSAGES);
+    }
+
+    static TestDoor open(int self, List<ServerServiceDefinition> services, MessageFinder finder) throws Exception {
+        return new TestDoor(self, services, finder);
+    }
+
+    int port() {
+        return server.getPort();
+    }
+
+    Client connect() throws IOException {
+        return new Client(new Socket(InetAddress.getLoopbackAddress(), server.getPort()));
+    }
+
+    @Override
+    public void close() {
+        server.shutdownNow();
+    }
+
+    static final class Client implements AutoCloseable {
+
+        final Socket socket;
+        private final AtomicInteger opaques = new AtomicInteger(100);
+
+        private Client(Socket socket) {
+            this.socket = socket;
+        }
+
+        /** Sends a request, and returns its number. */
+        int send(int code, Map<String, String> fields, String text) throws IOException {
+            int opaque = opaques.incrementAndGet();
+            ByteString body = ByteString.copyFromUtf8(text);
+            socket.getOutputStream().write(new Frame(true, code, 0, 409, opaque, 0, "", fields, body).encodeHead());
+            socket.getOutputStream().write(body.toByteArray());
+            return opaque;
+        }
+
+        /** The answer to it; what the server says by itself meanwhile is passed over. */
+        Frame ask(int code, Map<String, String> fields, String text) throws IOException {
+            int opaque = send(code, fields, text);
+            Frame frame = next();
+            while (!frame.isResponse() || frame.opaque() != opaque) {
+                frame = next();
+            }
+            return frame;
+        }
+
+        Frame next() throws IOException {
+            DataInputStream in = new DataInputStream(socket.getInputStream());
+            byte[] frame = new byte[in.readInt()];
+            in.readFully(frame);
+            ByteBuffer bytes = ByteBuffer.wrap(frame);
+            int second = bytes.getInt();
+            int header = Frame.headerBytes(second);
+            return Frame.decode(second, bytes.slice(4, header))
+                    .withBody(ByteString.copyFrom(frame, 4 + header, frame.length - 4 - header));
+        }
+
+        @Override
+        public void close() throws IOException {
+            socket.close();
+        }
+    }
+}

@@ -1,0 +1,107 @@
+package io.argosy.server.remoting;
+
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/** The kinds of remoting requests that Argosy supports, with the numbers that identify them in a frame. */
+public enum RequestCode {
+    // Name servers and brokers serve these requests.
+    GET_ROUTE(105),
+    GET_CLUSTER_INFO(106),
+    LIST_SYSTEM_TOPICS(304),
+    DELETE_TOPIC_ROUTE(216),
+    CHANGE_KEY_VALUE_CONFIG(100, 102),
+    END_TRANSACTION(37),
+
+    // Only brokers serve the requests below.
+    SEND(10),
+    /** A send whose field names are single letters. */
+    SEND_SHORT(310),
+    SEND_BATCH(320),
+    REPLY(324),
+    REPLY_SHORT(325),
+    HEARTBEAT(34),
+    UNREGISTER(35),
+    LIST_CONSUMER_IDS(38),
+    QUERY_ASSIGNMENT(400),
+    LOCK_QUEUES(41),
+    UNLOCK_QUEUES(42),
+    CHECK_FILTER(46),
+    PULL(11, 361),
+    /** A consumer returns a message that it failed to process. */
+    SEND_BACK(36),
+    GET_COMMITTED_OFFSET(14),
+    COMMIT_OFFSET(15),
+    GET_OFFSET_BY_TIME(29),
+    GET_MAX_OFFSET(30),
+    GET_MIN_OFFSET(31),
+    GET_OLDEST_STORE_TIME(32),
+    SEARCH_MESSAGES(12),
+    GET_MESSAGE_BY_OFFSET_ID(33),
+
+    // The requests from here to the end come from admin tools.
+    LIST_TOPICS(206, 224),
+    LIST_TOPIC_CONFIGS(21),
+    GET_TOPIC_CONFIG(351),
+    LIST_GROUP_CONFIGS(201),
+    GET_GROUP_CONFIG(352),
+    GET_TOPIC_OFFSETS(202),
+    LIST_GROUPS_OF_TOPIC(300),
+    LIST_TOPICS_OF_GROUP(343),
+    GET_BROKER_CONFIG(26),
+    GET_BROKER_STATISTICS(28),
+    GET_GROUP_OFFSETS(208),
+    GET_RATE(315),
+    LIST_CONSUMER_CONNECTIONS(203),
+    LIST_PRODUCER_CONNECTIONS(204),
+    GET_CONSUMER_STATE(307),
+    REDELIVER_MESSAGE(309),
+    CREATE_TOPIC(17),
+    DELETE_TOPIC(215),
+    CONFIGURE_GROUP(200),
+    DELETE_GROUP(207),
+    RESET_OFFSETS(222);
+
+    private static final Map<Integer, RequestCode> BY_NUMBER = new HashMap<>();
+
+    static {
+        for (RequestCode code : values()) {
+            Arrays.stream(code.numbers).forEach(number -> BY_NUMBER.put(number, code));
+        }
+    }
+
+    @SuppressWarnings("ImmutableEnumChecker") // The array never leaves this class.
+    private final int[] numbers;
+
+    RequestCode(int... numbers) {
+        this.numbers = numbers;
+    }
+
+    static Optional<RequestCode> of(Frame frame) {
+        return Optional.ofNullable(BY_NUMBER.get(frame.code()));
+    }
+
+    /** Returns the number with which a request of this kind is sent. */
+    public int number() {
+        return numbers[0];
+    }
+
+    /** Returns whether the frame is a request of this kind. */
+    public boolean matches(Frame frame) {
+        return BY_NUMBER.get(frame.code()) == this;
+    }
+
+    /** Returns whether the request comes from an admin tool. Its access key is checked in every access mode. */
+    boolean isAdmin() {
+        return compareTo(LIST_TOPICS) >= 0;
+    }
+
+    /** Returns whether the frame carries messages of a producer. */
+    static boolean isSend(Frame frame) {
+        return of(frame)
+                .filter(code -> code.compareTo(SEND) >= 0 && code.compareTo(REPLY_SHORT) <= 0)
+                .isPresent();
+    }
+}
