@@ -316,7 +316,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         return starts;
     }
 
-    /** Runs the action once the group is in the log, or tells the completion why it is not. Any thread. */
+    /** Runs the action once the group is in the log, or ends the request if that fails. Any thread. */
     public void withGroup(String group, PendingRequest completion, Runnable action) {
         if (parts.applied().exists(group)) {
             action.run();
@@ -350,7 +350,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         });
     }
 
-    /** Runs the action once all that the proposer was given is committed, or tells the completion why it is not. */
+    /** Runs the action once all proposed changes are committed, or ends the request if that fails. */
     void whenCommitted(PendingRequest completion, Runnable action) {
         proposer.answer(outcome -> {
             if (outcome.isDone()) {

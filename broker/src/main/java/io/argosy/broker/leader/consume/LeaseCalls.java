@@ -33,7 +33,7 @@ import java.util.function.Consumer;
  */
 record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements MessageLeases {
 
-    /** For a message to become a dead letter. */
+    /** How long a message stays leased while it is moved to the dead-letter queue. */
     private static final long FORWARD_MILLIS = 60_000;
 
     private static final String LOG_BUSY = "the log accepts no entries now";
@@ -185,8 +185,8 @@ record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements Mes
     }
 
     /**
-     * Clients give up a message then, so it must be true for every leader. The handle may have been used by an earlier
-     * try of the same call that the log did not take yet.
+     * Rejects an invalid receipt handle. The client then drops the message, so the error must hold under every leader:
+     * an earlier try of this request may have used the handle in a change that is not committed yet.
      */
     private void refuse(PendingRequest completion) {
         onceStored(
@@ -197,7 +197,7 @@ record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements Mes
                 completion);
     }
 
-    /** For calls that may be made twice: the next leader is asked even if it knows already. */
+    /** Waits for the log. The request must be idempotent, because an unknown outcome is retried at the next leader. */
     private void onceStored(Runnable answer, PendingRequest completion) {
         consuming.proposer().answer(outcome -> {
             if (outcome.isDone()) {
@@ -210,7 +210,7 @@ record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements Mes
         });
     }
 
-    /** Another replica may lead by now, and the handle be one of its own. */
+    /** Waits for a quorum round, because a newer leader may have issued the handle. */
     private void onceConfirmed(Runnable answer, PendingRequest completion) {
         CompletableFuture<Void> unused = consuming.term().confirmation().whenComplete((done, failure) -> {
             if (failure == null) {
@@ -222,8 +222,8 @@ record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements Mes
     }
 
     /**
-     * Push consumers never extend their time: they change it when they refuse a message. Others gain time with the same
-     * call, and for them only the end of it counts.
+     * Applies a visibility change. From a push consumer, it is a negative acknowledgement. From a simple consumer, it
+     * only moves the end of the lease.
      */
     private ReceiptHandle changed(
             ReceiptHandle handle, long askedMillis, VisibilityChange change, CallContext context, Room room) {
@@ -233,7 +233,7 @@ record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements Mes
         long invisibleMillis = askedMillis;
         if (handle.autoRenew()) {
             room.subscription.held.refused(handle);
-            // In a group that waits, trials take the place of delays.
+            // While the group backs off, trial deliveries replace the retry delays.
             invisibleMillis = room.outage.waits() || room.subscription.held.isLast(handle)
                     ? 0
                     : consuming
@@ -262,7 +262,7 @@ record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements Mes
                 onceConfirmed(() -> completion.complete(Done.DONE), completion);
                 return;
             }
-            // The next leader takes the same handle, if this one does not get as far.
+            // The handle stays valid, so the client can retry at the next leader.
             Lease lease = room.subscription.held.keep(handle, consuming.holder(context), now + FORWARD_MILLIS);
             QueueRef queue = new QueueRef(target.group, target.topic.topicId(), handle.queueId());
             consuming

@@ -56,7 +56,7 @@ public final class SharedQueues implements QueueAssignments {
     /** Brings a consumer group into the log, unless it is there. */
     public interface Creation {
 
-        /** Runs the action then, on any thread; or tells the completion why not. */
+        /** Runs the action on any thread once the group exists, or ends the request if that fails. */
         void withGroup(String group, PendingRequest completion, Runnable action);
     }
 
