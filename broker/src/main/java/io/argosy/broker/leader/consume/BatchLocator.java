@@ -36,10 +36,7 @@ public record BatchLocator(Consuming consuming, QueueIndex queues, ClientRegistr
 
     @Override
     public boolean isPaused(String group) {
-        return consuming
-                .policies()
-                .pause(group, consuming.parts().clock().millis())
-                .isPresent();
+        return consuming.pause(group).isPresent();
     }
 
     private record QueueCursor(

@@ -32,6 +32,7 @@ import io.argosy.broker.leader.leases.Scout;
 import io.argosy.broker.leader.publish.Inputs;
 import io.argosy.broker.leader.session.ClientLiveness;
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.GroupSettings.Pause;
 import io.argosy.broker.state.command.ResolveDeletion;
 import io.argosy.broker.state.command.Undo;
 import io.argosy.broker.state.filter.Filter;
@@ -212,8 +213,8 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
             if (change instanceof Topics.Change.Deleted) {
                 loop.execute(this::dropDeletedTopics);
             } else if (change instanceof Topics.Change.Altered altered) {
-                loop.execute(() -> term.whenLeading(
-                        () -> term.keysOf(altered.topic().topicId()).forEach(term::reopen), () -> {}));
+                term.executeAsLeader(
+                        () -> term.keysOf(altered.topic().topicId()).forEach(term::reopen), () -> {});
             }
         });
         loop.execute(() -> {
@@ -296,8 +297,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
                     .filter(topic -> !parts.applied().hasBegun(group, topic.topicId()))
                     .ifPresent(topic -> {
                         consumed = true;
-                        loop.execute(
-                                () -> term.whenLeading(() -> term.enter(group, topic, room -> {}, () -> {}), () -> {}));
+                        term.executeAsLeader(() -> term.enter(group, topic, room -> {}, () -> {}), () -> {});
                     });
         }
     }
@@ -323,9 +323,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
             return;
         }
         onLeaderLoop(completion, () -> {
-            if (proposer.overloaded()) {
-                completion.reject(ChangeProposer.refusal());
-            } else {
+            if (!rejectIfOverloaded(completion)) {
                 term.mention(group);
                 whenCommitted(completion, action);
             }
@@ -334,7 +332,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
 
     /** Runs the action on the loop if this replica leads, and otherwise ends the request. Any thread. */
     void onLeaderLoop(PendingRequest completion, Runnable action) {
-        loop.execute(() -> term.whenLeading(action, completion::notLeader));
+        term.executeAsLeader(action, completion::notLeader);
     }
 
     /** Runs the action on a worker after a quorum has confirmed the leadership. Requests share a round. Any thread. */
@@ -419,7 +417,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
 
     /** @param command after which the name is that of another group, or of none; made of a new nonce */
     private void exchange(String group, LongFunction<Command> command, Consumer<Outcome<?>> answer) {
-        loop.execute(() -> term.whenLeading(
+        term.executeAsLeader(
                 () -> {
                     if (term.isWaitedFor(group)) {
                         answer.accept(
@@ -435,7 +433,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
                         }
                     });
                 },
-                () -> answer.accept(ChangeProposer.NOT_LEADER)));
+                () -> answer.accept(ChangeProposer.NOT_LEADER));
     }
 
     private static Outcome<?> refused(String why) {
@@ -448,7 +446,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
      */
     public void forgetTopic(String group, int topicId, Consumer<Outcome<?>> answer) {
         LiveTerm.Key key = new LiveTerm.Key(group, topicId);
-        loop.execute(() -> term.whenLeading(
+        term.executeAsLeader(
                 () -> {
                     if (term.isWaitedFor(key) || !term.suspend(key)) {
                         answer.accept(refused("a consumer of group " + group
@@ -466,7 +464,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
                         }
                     });
                 },
-                () -> answer.accept(ChangeProposer.NOT_LEADER)));
+                () -> answer.accept(ChangeProposer.NOT_LEADER));
     }
 
     private void proposeToForget(LiveTerm.Key key, Consumer<Outcome<?>> answer) {
@@ -487,7 +485,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
      */
     public void seek(String group, int topicId, Move move, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
         LiveTerm.Key key = new LiveTerm.Key(group, topicId);
-        loop.execute(() -> term.whenLeading(
+        term.executeAsLeader(
                 () -> {
                     if (!term.suspend(key)) {
                         answer.accept(
@@ -535,7 +533,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
                         });
                     });
                 },
-                () -> answer.accept(ChangeProposer.NOT_LEADER)));
+                () -> answer.accept(ChangeProposer.NOT_LEADER));
     }
 
     @Override
@@ -590,7 +588,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
      */
     public void whenSettled(Runnable action) {
         Runnable onWorker = () -> parts.workers().execute(action);
-        loop.execute(() -> term.whenLeading(() -> proposer.answer(outcome -> onWorker.run()), onWorker));
+        term.executeAsLeader(() -> proposer.answer(outcome -> onWorker.run()), onWorker);
     }
 
     private void proposeExchange(String group, Command command, Consumer<Outcome<?>> answer) {
@@ -625,6 +623,24 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
 
     Parts parts() {
         return parts;
+    }
+
+    long nowMillis() {
+        return parts.clock().millis();
+    }
+
+    /** Returns the operator's pause of the consumer group; empty if it is not paused now. Any thread. */
+    Optional<Pause> pause(String group) {
+        return policies.pause(group, nowMillis());
+    }
+
+    /** Rejects the request if too many changes are waiting for the log, and returns whether it did. On the loop. */
+    boolean rejectIfOverloaded(PendingRequest completion) {
+        if (!proposer.overloaded()) {
+            return false;
+        }
+        completion.reject(ChangeProposer.refusal());
+        return true;
     }
 
     Scout scout() {

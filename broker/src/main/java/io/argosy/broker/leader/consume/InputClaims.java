@@ -61,11 +61,7 @@ record InputClaims(Consuming consuming) implements Inputs {
         Deque<Part> parts = new ArrayDeque<>();
         byPlace.forEach((place, handles) -> parts.add(new Part(place, handles)));
         Runnable notLeader = () -> answer.accept(new Claim.NotLeader());
-        consuming
-                .loop()
-                .execute(() -> consuming
-                        .term()
-                        .whenLeading(() -> hold(parts, new ArrayList<>(), context, answer, notLeader), notLeader));
+        consuming.term().executeAsLeader(() -> hold(parts, new ArrayList<>(), context, answer, notLeader), notLeader);
     }
 
     private void hold(
@@ -81,7 +77,7 @@ record InputClaims(Consuming consuming) implements Inputs {
                         part.place.group,
                         part.place.topic,
                         room -> {
-                            long now = consuming.parts().clock().millis();
+                            long now = consuming.nowMillis();
                             for (ReceiptHandle handle : part.handles) {
                                 if (room.subscription.held.use(handle, now) == Verdict.VALID) {
                                     room.subscription.held.hold(handle, consuming.holder(context), now + HOLD_MILLIS);
@@ -119,17 +115,15 @@ record InputClaims(Consuming consuming) implements Inputs {
     private void settled(List<Held> held) {
         LiveTerm term = consuming.term();
         Runnable nextLeaderKnows = () -> {};
-        consuming
-                .loop()
-                .execute(() -> term.whenLeading(
-                        () -> held.forEach(input -> term.enter(
-                                input.place.group,
-                                input.place.topic,
-                                room -> {
-                                    room.subscription.held.settled(input.handle);
-                                    room.wake();
-                                },
-                                nextLeaderKnows)),
-                        nextLeaderKnows));
+        term.executeAsLeader(
+                () -> held.forEach(input -> term.enter(
+                        input.place.group,
+                        input.place.topic,
+                        room -> {
+                            room.subscription.held.settled(input.handle);
+                            room.wake();
+                        },
+                        nextLeaderKnows)),
+                nextLeaderKnows);
     }
 }

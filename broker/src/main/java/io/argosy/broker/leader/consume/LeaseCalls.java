@@ -12,7 +12,6 @@ import io.argosy.broker.leader.core.Proposals.Outcome;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.core.TopicUse.Use;
 import io.argosy.broker.leader.deadletter.DeadLetters;
-import io.argosy.broker.leader.leases.ChangeProposer;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.leases.HeldMessages.Verdict;
 import io.argosy.broker.leader.leases.LiveTerm.Room;
@@ -103,11 +102,10 @@ record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements Mes
                     ErrorCode.UNSUPPORTED, "leases last 3 hours and cannot be renewed below feature level 11");
             return;
         }
-        if (consuming.proposer().overloaded()) {
-            completion.reject(ChangeProposer.refusal());
+        if (consuming.rejectIfOverloaded(completion)) {
             return;
         }
-        long now = consuming.parts().clock().millis();
+        long now = consuming.nowMillis();
         String holder = consuming.holder(context);
         BitSet ended = new BitSet();
         for (int i = 0; i < handles.size(); i++) {
@@ -135,8 +133,7 @@ record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements Mes
     }
 
     private void ack(List<String> handles, Room room, Completion<BitSet> completion) {
-        if (consuming.proposer().overloaded()) {
-            completion.reject(ChangeProposer.refusal());
+        if (consuming.rejectIfOverloaded(completion)) {
             return;
         }
         BitSet invalid = new BitSet();
@@ -150,7 +147,7 @@ record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements Mes
 
     /** Returns whether the message is acknowledged. */
     private boolean ack(ReceiptHandle handle, Room room) {
-        long now = consuming.parts().clock().millis();
+        long now = consuming.nowMillis();
         return switch (room.subscription.held.use(handle, now)) {
             case VALID -> {
                 room.subscription.held.ack(handle);
@@ -167,11 +164,10 @@ record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements Mes
             CallContext context,
             Room room,
             Completion<String> completion) {
-        if (consuming.proposer().overloaded()) {
-            completion.reject(ChangeProposer.refusal());
+        if (consuming.rejectIfOverloaded(completion)) {
             return;
         }
-        long now = consuming.parts().clock().millis();
+        long now = consuming.nowMillis();
         Optional<ReceiptHandle> handle = ReceiptHandle.decode(change.receiptHandle(), consuming.brokerGroup())
                 .filter(known -> room.subscription.held.use(known, now) == Verdict.VALID);
         if (handle.isEmpty()) {
@@ -228,7 +224,7 @@ record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements Mes
     private ReceiptHandle changed(
             ReceiptHandle handle, long askedMillis, VisibilityChange change, CallContext context, Room room) {
         String failure = consuming.parts().attempts().failuresKept().getAsBoolean() ? change.failure() : "";
-        long now = consuming.parts().clock().millis();
+        long now = consuming.nowMillis();
         long nonce = consuming.term().nextNonce();
         long invisibleMillis = askedMillis;
         if (handle.autoRenew()) {
@@ -256,7 +252,7 @@ record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements Mes
                             + " blocks the upgrade");
         }
         enter(target, completion, room -> {
-            long now = consuming.parts().clock().millis();
+            long now = consuming.nowMillis();
             if (room.subscription.held.use(handle, now) != Verdict.VALID) {
                 room.wake();
                 onceConfirmed(() -> completion.complete(Done.DONE), completion);

@@ -8,7 +8,6 @@ import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.Offsets;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.core.TopicUse.Use;
-import io.argosy.broker.leader.leases.ChangeProposer;
 import io.argosy.broker.leader.leases.LiveTerm;
 import io.argosy.broker.leader.leases.QueueMessages;
 import io.argosy.broker.state.group.AppliedProgress;
@@ -64,8 +63,7 @@ record OffsetCalls(Consuming consuming) implements Offsets {
     }
 
     private void propose(QueueRef queue, ProgressChange change, Completion<Done> completion) {
-        if (consuming.proposer().overloaded()) {
-            completion.reject(ChangeProposer.refusal());
+        if (consuming.rejectIfOverloaded(completion)) {
             return;
         }
         consuming.proposer().later(queue, change);

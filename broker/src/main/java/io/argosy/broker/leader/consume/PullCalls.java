@@ -168,11 +168,7 @@ final class PullCalls implements QueueReads {
         }
 
         private void load() {
-            Optional<Pause> pause = reader.isPresent()
-                    ? consuming
-                            .policies()
-                            .pause(group, consuming.parts().clock().millis())
-                    : Optional.empty();
+            Optional<Pause> pause = reader.isPresent() ? consuming.pause(group) : Optional.empty();
             if (pause.isPresent()) {
                 memory.giveBack();
                 paused(pause.get());

@@ -139,7 +139,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
     private void entered(Room opened) {
         room = Optional.of(opened);
         consuming.term().consumers().asks(clientId);
-        opened.subscription.held.expire(consuming.parts().clock().millis());
+        opened.subscription.held.expire(consuming.nowMillis());
         if (consuming.proposer().overloaded()) {
             refuse(ChangeProposer.refusal());
         } else if (!tryAgain()) {
@@ -204,7 +204,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
         }
         Room opened = room.orElseThrow();
         Subscription subscription = opened.subscription;
-        long now = consuming.parts().clock().millis();
+        long now = consuming.nowMillis();
         if (consuming.policies().pause(group, now).isPresent() || consuming.isReadElsewhere(group, topic.name())) {
             opened.lookAgainSoon();
             return false;
@@ -302,8 +302,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
     }
 
     private void nothing() {
-        Optional<Pause> pause =
-                consuming.policies().pause(group, consuming.parts().clock().millis());
+        Optional<Pause> pause = consuming.pause(group);
         if (pause.isPresent()) {
             refuse(ErrorCode.MESSAGE_NOT_FOUND, paused(pause.get()));
             return;
@@ -537,8 +536,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
             undo(opened, slice, from, to);
         } else if (from < to) {
             opened.subscription.held.pushLeases.leftOut(
-                    new Slice(slice.queue(), from, (int) (to - from), slice.lease()),
-                    consuming.parts().clock().millis());
+                    new Slice(slice.queue(), from, (int) (to - from), slice.lease()), consuming.nowMillis());
         }
     }
 

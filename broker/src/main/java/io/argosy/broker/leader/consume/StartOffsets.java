@@ -72,8 +72,7 @@ final class StartOffsets {
 
     private void commit(LiveTerm.Key key, List<Long> starts, PendingRequest completion, Runnable committed) {
         ChangeProposer proposer = consuming.proposer();
-        if (proposer.overloaded()) {
-            completion.reject(ChangeProposer.refusal());
+        if (consuming.rejectIfOverloaded(completion)) {
             return;
         }
         if (!consuming.parts().applied().hasBegun(key.group(), key.topicId()) && proposed.add(key)) {
@@ -98,7 +97,7 @@ final class StartOffsets {
         RecentEntries.Key key = RecentEntries.key(queue.group(), Integer.toString(queue.topicId()));
         boolean begun = applied.hasBegun(queue.group(), queue.topicId());
         if (!begun) {
-            beganMillis.put(key, consuming.parts().clock().millis());
+            beganMillis.put(key, consuming.nowMillis());
         }
         // The second member to start also finds offsets in other queues, but messages from before the group began.
         long since = beganMillis.get(key).orElseGet(() -> applied.createdMillis(queue.group()));

@@ -76,7 +76,7 @@ public final class Burying {
         }
         QueueRef queue = new QueueRef(group, topic.get().topicId(), queueId);
         Burying burying = new Burying(deadLetters, topic.get(), queue, offset, answer);
-        leases.loop().execute(() -> leases.term().whenLeading(burying::look, burying::notLeader));
+        leases.term().executeAsLeader(burying::look, burying::notLeader);
     }
 
     private void notLeader() {
@@ -128,11 +128,9 @@ public final class Burying {
         if (topic.isFifo()) {
             leases.queueMessages().groups(queue.topicId(), queue.queueId(), offset, 1, (at, hash) -> groupHash = hash);
         }
-        leases.loop()
-                .execute(() -> leases.term()
-                        .whenLeading(
-                                () -> leases.term().enter(queue.group(), topic, this::move, this::notLeader),
-                                this::notLeader));
+        leases.term()
+                .executeAsLeader(
+                        () -> leases.term().enter(queue.group(), topic, this::move, this::notLeader), this::notLeader);
     }
 
     private void move(Room room) {

@@ -29,12 +29,10 @@ public final class LetterList {
 
     /** Any thread. */
     public static void look(Leases leases, String group, Filter filter, int queueId, long from, Consumer<Page> answer) {
-        leases.loop()
-                .execute(() -> leases.term()
-                        .whenLeading(
-                                () -> leases.workers()
-                                        .execute(() -> lookHere(leases, group, filter, queueId, from, answer)),
-                                () -> answer.accept(Page.notLeading())));
+        leases.term()
+                .executeAsLeader(
+                        () -> leases.workers().execute(() -> lookHere(leases, group, filter, queueId, from, answer)),
+                        () -> answer.accept(Page.notLeading()));
     }
 
     private static void lookHere(

@@ -85,7 +85,7 @@ public final class Redrive {
         }
         Redrive redrive =
                 new Redrive(deadLetters, topic.get(), ResourceNames.REDRIVE_PREFIX + group, letters, options, answer);
-        leases.loop().execute(() -> leases.term().whenLeading(redrive::enter, redrive::notLeader));
+        leases.term().executeAsLeader(redrive::enter, redrive::notLeader);
     }
 
     /** For callers that do not list the letters first. Any thread. */

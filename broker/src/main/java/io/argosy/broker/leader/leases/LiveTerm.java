@@ -312,6 +312,11 @@ public final class LiveTerm {
         }
     }
 
+    /** Runs {@link #whenLeading} on the loop. Any thread. */
+    public void executeAsLeader(Runnable action, Runnable notLeader) {
+        loop.execute(() -> whenLeading(action, notLeader));
+    }
+
     /** Runs one of the two: now, or when it is known whether this replica leads. */
     public void whenLeading(Runnable action, Runnable notLeader) {
         switch (state) {
