@@ -6,6 +6,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import io.argosy.broker.leader.core.Proposals;
 import java.io.File;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
@@ -13,6 +14,7 @@ import java.io.RandomAccessFile;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
@@ -20,59 +22,101 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Holds the three floors of this module (ARCHITECTURE.md): what is equal on every replica, what a leader decides on top
- * of it, and the doors that move bytes. A floor knows only those below it. Changing a rule here is a design discussion.
+ * Checks the broker's layers (ARCHITECTURE.md, ADR 44). From bottom to top they are the message log, the replicated
+ * state, the API, the leader layer that implements the API, and the protocol handlers. A layer may depend only on the
+ * layers below it. Changing a rule here requires a design discussion.
  */
 class BrokerArchitectureTest {
 
+    private static final String ROOT = "io.argosy.broker";
+
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-            .importPackages("io.argosy.broker");
+            .importPackages(ROOT);
 
-    private static final String[] REPLICATED = floor("state");
-    private static final String[] LEADING = floor("leader");
-    private static final String[] DOORS = floor("protocol", "metrics", "log.search");
+    private static final String[] LOG = {ROOT + ".log"};
+    private static final String[] STATE = packages("state");
+    private static final String[] API = packages("api");
+    private static final String[] LEADER = packages("leader");
+    private static final String[] PROTOCOLS = packages("protocol", "metrics", "log.search");
+
+    /** The root package assembles the process and may use every layer. */
+    private static final String[] ASSEMBLY = {ROOT};
+
+    private static final List<String[]> BOTTOM_TO_TOP = List.of(LOG, STATE, API, LEADER, PROTOCOLS, ASSEMBLY);
 
     @Test
-    void theReplicatedFloorKnowsNoOther() {
+    void noLayerDependsOnAHigherLayer() {
+        for (int i = 0; i < BOTTOM_TO_TOP.size() - 1; i++) {
+            noClasses()
+                    .that()
+                    .resideInAnyPackage(BOTTOM_TO_TOP.get(i))
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage(union(BOTTOM_TO_TOP.subList(i + 1, BOTTOM_TO_TOP.size())))
+                    .check(CLASSES);
+        }
+    }
+
+    @Test
+    void everyPackageBelongsToALayer() {
+        classes().should().resideInAnyPackage(union(BOTTOM_TO_TOP)).check(CLASSES);
+    }
+
+    @Test
+    void apiUsesNoGeneratedClassAndNoGrpc() {
         noClasses()
                 .that()
-                .resideInAnyPackage(REPLICATED)
+                .resideInAnyPackage(API)
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage(LEADING)
+                .resideInAnyPackage("io.argosy.proto..", "io.grpc..")
+                .check(CLASSES);
+    }
+
+    /** Argosy's own generated package also defines data, such as the cluster settings, which the leader may use. */
+    @Test
+    void leaderLayerUsesNoRocketMqTypeNoRpcMessageAndNoGrpc() {
+        noClasses()
+                .that()
+                .resideInAnyPackage(LEADER)
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("io.argosy.proto.v2..", "io.grpc..")
                 .orShould()
                 .dependOnClassesThat()
-                .resideInAnyPackage(DOORS)
+                .haveNameMatching("io\\.argosy\\.proto\\..*(Request|Response|Grpc)(\\$.*)?")
                 .check(CLASSES);
     }
 
     @Test
-    void leadingKnowsNoDoor() {
+    void clientProtocolsPublishAndConsumeOnlyThroughTheApi() {
         noClasses()
                 .that()
-                .resideInAnyPackage(LEADING)
+                .resideInAnyPackage(packages("protocol"))
+                .and()
+                .resideOutsideOfPackages(packages("protocol.admin", "protocol.registration"))
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage(DOORS)
+                .resideInAnyPackage(packages(
+                        "leader.publish",
+                        "leader.timer",
+                        "leader.consume",
+                        "leader.leases",
+                        "leader.deadletter",
+                        "leader.share"))
+                .orShould()
+                .dependOnClassesThat()
+                .belongToAnyOf(Proposals.class)
                 .check(CLASSES);
     }
 
+    /** Applying the same entries must produce the same bytes on every replica and after every restart. */
     @Test
-    void everyFolderIsOnAFloor() {
-        String[] all = Stream.of(REPLICATED, LEADING, DOORS, new String[] {"io.argosy.broker", "io.argosy.broker.log"})
-                .flatMap(Stream::of)
-                .toArray(String[]::new);
-
-        classes().should().resideInAnyPackage(all).check(CLASSES);
-    }
-
-    /** Followers, restarts and snapshots must come to equal bytes. */
-    @Test
-    void theReplicatedFloorIsGivenItsTimeAndKnowsNoChance() {
+    void stateLayerUsesNoClockAndNoRandomness() {
         noClasses()
                 .that()
-                .resideInAnyPackage(REPLICATED)
+                .resideInAnyPackage(STATE)
                 .should()
                 .callMethod(System.class, "currentTimeMillis")
                 .orShould()
@@ -95,13 +139,13 @@ class BrokerArchitectureTest {
     }
 
     @Test
-    void theReplicatedFloorHasNoThreadsAndNoWireMessages() {
+    void stateLayerUsesNoThreadsAndNoNetworkMessages() {
         noClasses()
                 .that()
-                .resideInAnyPackage(REPLICATED)
+                .resideInAnyPackage(STATE)
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage("io.argosy.proto..", "apache.rocketmq.v2..", "io.grpc..", "java.net..")
+                .resideInAnyPackage("io.argosy.proto..", "io.grpc..", "java.net..")
                 .orShould()
                 .dependOnClassesThat()
                 .areAssignableTo(Thread.class)
@@ -112,10 +156,10 @@ class BrokerArchitectureTest {
     }
 
     @Test
-    void onTheReplicatedFloorTheStateAloneHasFiles() {
+    void onlyTheStoreAccessesFilesInTheStateLayer() {
         noClasses()
                 .that()
-                .resideInAnyPackage(REPLICATED)
+                .resideInAnyPackage(STATE)
                 .and()
                 .resideOutsideOfPackage("io.argosy.broker.state.store..")
                 .should()
@@ -127,11 +171,11 @@ class BrokerArchitectureTest {
                 .check(CLASSES);
     }
 
-    private static String[] floor(String... packages) {
-        String[] names = new String[packages.length];
-        for (int i = 0; i < packages.length; i++) {
-            names[i] = "io.argosy.broker." + packages[i] + "..";
-        }
-        return names;
+    private static String[] packages(String... names) {
+        return Stream.of(names).map(name -> ROOT + "." + name + "..").toArray(String[]::new);
+    }
+
+    private static String[] union(List<String[]> layers) {
+        return layers.stream().flatMap(Stream::of).toArray(String[]::new);
     }
 }

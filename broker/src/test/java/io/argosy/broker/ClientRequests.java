@@ -2,7 +2,7 @@ package io.argosy.broker;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import io.argosy.broker.leader.timer.RecallHandle;
+import io.argosy.broker.api.RecallHandle;
 import io.argosy.proto.v1.BuryCopyRequest;
 import io.argosy.proto.v1.EndTransactionsRequest;
 import io.argosy.proto.v1.EnsureTopicRequest;

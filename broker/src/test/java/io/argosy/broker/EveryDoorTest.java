@@ -12,7 +12,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
-import io.argosy.broker.leader.timer.RecallHandle;
+import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.leader.timer.RecallHandle;
+import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.state.command.ConfigureBrokerGroup;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.Keep;

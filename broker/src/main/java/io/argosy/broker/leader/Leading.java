@@ -4,8 +4,11 @@ import io.argosy.broker.api.AtomicPublisher;
 import io.argosy.broker.api.BatchPublisher;
 import io.argosy.broker.api.BatchReads;
 import io.argosy.broker.api.DelayedMessages;
+import io.argosy.broker.api.MessageLeases;
+import io.argosy.broker.api.Offsets;
 import io.argosy.broker.api.Publisher;
 import io.argosy.broker.api.QueueAssignments;
+import io.argosy.broker.api.QueueReads;
 import io.argosy.broker.api.Transactions;
 import io.argosy.broker.api.Transactions.StatusCheckEncoder;
 import io.argosy.broker.leader.consume.BatchLocator;
@@ -338,6 +341,18 @@ public final class Leading {
 
     public DelayedMessages delayedMessages() {
         return delayedMessages;
+    }
+
+    public MessageLeases leases() {
+        return consuming.leases();
+    }
+
+    public QueueReads reads() {
+        return consuming.reads();
+    }
+
+    public Offsets offsets() {
+        return consuming.offsets();
     }
 
     public Transactions transactions() {

@@ -4,6 +4,7 @@ import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.QueueName;
+import io.argosy.broker.api.ReadLimits;
 import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.state.topic.TopicView;
 import java.time.Duration;
@@ -40,7 +41,7 @@ final class Requests {
     }
 
     static int batchSize(int asked) {
-        return Math.max(1, Math.min(asked, ConsumeConfig.OWN_BATCH_MAX));
+        return Math.max(1, Math.min(asked, ReadLimits.MESSAGES_MAX));
     }
 
     static long receiveInvisibleMillis(Duration asked) {
@@ -70,7 +71,7 @@ final class Requests {
 
     /** When a call that found nothing is answered: always before its deadline. What it waited elsewhere counts. */
     static long pollUntilNanos(Duration waitMax, CallContext context, long nowNanos) {
-        long pollMaxMillis = ConsumeConfig.POLL_MAX.toMillis();
+        long pollMaxMillis = ReadLimits.WAIT_MAX.toMillis();
 
         long pollNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(0, Math.min(waitMax.toMillis(), pollMaxMillis)));
         long leftNanos = context.deadlineNanos() - nowNanos - ConsumeConfig.ANSWER_MARGIN.toNanos();

@@ -31,17 +31,8 @@ public record ConsumeConfig(int spanMax, int leasesMax, int parkedPerKeyMax, int
     /** When messages of a client that is gone become visible again. */
     public static final Duration RELEASE_DELAY = Duration.ofSeconds(1);
 
-    /** Longest a receive or pull waits for a message. */
-    public static final Duration POLL_MAX = Duration.ofSeconds(20);
-
     /** How long before its deadline a waiting call is answered. */
     public static final Duration ANSWER_MARGIN = Duration.ofMillis(500);
-
-    /** Messages in one answer to clients of others. */
-    public static final int BATCH_MAX = 32;
-
-    /** Messages in one answer to our client. */
-    public static final int OWN_BATCH_MAX = 1024;
 
     /** Soft bound of one answer: the message that crosses it is the last. */
     public static final int ANSWER_BYTES_MAX = 8 << 20;

@@ -4,6 +4,7 @@ import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.api.Transactions;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.timer.TransactionEnds.Ended;

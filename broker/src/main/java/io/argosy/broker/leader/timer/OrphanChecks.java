@@ -1,12 +1,13 @@
 package io.argosy.broker.leader.timer;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.api.Transactions.StatusCheckEncoder;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.Leadership.View;
 import io.argosy.broker.leader.core.WorkingMemory;
 import io.argosy.broker.leader.session.QuestionSource;
+import io.argosy.broker.log.EditableMessage;
 import io.argosy.broker.state.command.Until;
 import io.argosy.broker.state.message.DeliveryEncoder;
 import io.argosy.broker.state.message.DeliveryFacts;
@@ -134,7 +135,7 @@ public final class OrphanChecks implements QuestionSource, AskedTransactions, Au
         try {
             return half.dueMillis()
                     + CheckImmunity.millisOf(Message.parseFrom(half.bytes().duplicate()));
-        } catch (InvalidProtocolBufferException e) {
+        } catch (IOException e) {
             return half.dueMillis() + FIRST_MILLIS; // Building the check logs the failure.
         }
     }
@@ -222,13 +223,10 @@ public final class OrphanChecks implements QuestionSource, AskedTransactions, Au
             // Clients look at it as at one that they receive.
             DeliveryFacts facts =
                     new DeliveryFacts("", half.queueId(), 0, half.dueMillis(), Optional.empty(), 1, Optional.empty());
-            Message message = Message.parseFrom(encoder.message(half.bytes(), facts)).toBuilder()
-                    .putUserProperties(CHECK_TIMES, Integer.toString(checks(half) + 1))
-                    .build();
-            String id = message.getSystemProperties().getMessageId();
-            ByteBuffer command = checkEncoder.encode(
-                    message.toByteString().asReadOnlyByteBuffer(),
-                    new RecallHandle(brokerGroup, half.topicId(), new Until.Commit(), half.ticket(), id).encode());
+            EditableMessage message = EditableMessage.parse(encoder.message(half.bytes(), facts).asReadOnlyByteBuffer())
+                    .putProperty(CHECK_TIMES, Integer.toString(checks(half) + 1));
+            RecallHandle id = new RecallHandle(brokerGroup, half.topicId(), new Until.Commit(), half.ticket(), message.id());
+            ByteBuffer command = checkEncoder.encode(message.serialize(), id.encode());
             return Optional.of(ProducerQuestion.newBuilder()
                     .setNumber(half.ticket())
                     .setTopic(topic.get().name())

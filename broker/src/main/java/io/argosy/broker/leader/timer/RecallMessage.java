@@ -5,6 +5,7 @@ import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.DelayedMessages;
 import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.state.command.Withdraw;

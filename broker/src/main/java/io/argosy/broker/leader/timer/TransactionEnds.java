@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.timer;
 
+import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.api.Transactions.TicketRange;
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.state.command.Command;

@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.admin;
 
-import io.argosy.broker.leader.timer.RecallHandle;
+import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.protocol.admin.ChangeWords.Note;
 import io.argosy.broker.protocol.admin.OperatorGate.Needs;
 import io.argosy.broker.state.feature.Feature;

@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.admin;
 
+import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.leader.timer.OrphanChecks;
-import io.argosy.broker.leader.timer.RecallHandle;
 import io.argosy.broker.state.command.Until;
 import io.argosy.broker.state.pending.WaitingMessage;
 import io.argosy.broker.state.topic.TopicView;

@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.remoting;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.leader.timer.RecallHandle;
+import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.log.RemotingParts;
 import io.argosy.proto.v1.ClassicPart;
 import io.argosy.proto.v2.Message;

@@ -1,7 +1,6 @@
 package io.argosy.broker.protocol.rocketmq;
 
 import io.argosy.broker.leader.Leading;
-import io.argosy.broker.leader.consume.Consuming;
 import io.argosy.broker.protocol.rocketmq.ClientCall.Messages;
 import io.argosy.broker.protocol.rocketmq.ClientCall.WithoutLeader;
 import io.argosy.broker.state.message.DeliveryEncoder;
@@ -14,9 +13,8 @@ final class ConsumerCalls {
     private ConsumerCalls() {}
 
     static void register(ClientCalls calls, Leading leading) {
-        Consuming consuming = leading.consuming();
         DeliveryEncoder encoder = new DeliveryEncoder(leading.group());
-        LeaseHandlers leases = new LeaseHandlers(consuming.leases(), encoder, leading.clock());
+        LeaseHandlers leases = new LeaseHandlers(leading.leases(), encoder, leading.clock());
         calls.row(
                 MessagingServiceGrpc.getReceiveMessageMethod(),
                 leases::receive,
@@ -27,7 +25,7 @@ final class ConsumerCalls {
         calls.row(MessagingServiceGrpc.getChangeInvisibleDurationMethod(), leases::changeInvisibleDuration);
         calls.row(MessagingServiceGrpc.getForwardMessageToDeadLetterQueueMethod(), leases::deadLetter);
 
-        PullHandlers pulls = new PullHandlers(consuming.reads(), consuming.offsets(), encoder);
+        PullHandlers pulls = new PullHandlers(leading.reads(), leading.offsets(), encoder);
         calls.row(MessagingServiceGrpc.getPullMessageMethod(), pulls::pull, Messages.OUT, WithoutLeader.REPEAT);
         calls.row(MessagingServiceGrpc.getUpdateOffsetMethod(), pulls::updateOffset);
         calls.row(MessagingServiceGrpc.getGetOffsetMethod(), pulls::getOffset);

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.DeliveredMessage;
 import io.argosy.broker.api.MessageSelector;
-import io.argosy.broker.leader.leases.ConsumeConfig;
+import io.argosy.broker.api.ReadLimits;
 import io.argosy.broker.state.message.DeliveryEncoder;
 import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.FilterType;
@@ -15,6 +15,9 @@ import java.util.Locale;
 
 /** Decodes and encodes the fields that receive and pull requests have in common. */
 final class ConsumerFields {
+
+    /** The maximum number of messages in one response to a RocketMQ client. */
+    static final int BATCH_MAX = 32;
 
     private ConsumerFields() {}
 
@@ -29,11 +32,11 @@ final class ConsumerFields {
      */
     static int batchSize(int asked, CallContext context, int rocketMqMax) {
         boolean argosyClient = context.userAgent().toLowerCase(Locale.ROOT).startsWith("argosy");
-        return Math.min(asked, argosyClient ? ConsumeConfig.OWN_BATCH_MAX : rocketMqMax);
+        return Math.min(asked, argosyClient ? ReadLimits.MESSAGES_MAX : rocketMqMax);
     }
 
     static Duration waitMax(boolean given, com.google.protobuf.Duration timeout) {
-        return given ? duration(timeout) : ConsumeConfig.POLL_MAX;
+        return given ? duration(timeout) : ReadLimits.WAIT_MAX;
     }
 
     /** Truncates to milliseconds and saturates, because a client can send any number of seconds. */

@@ -10,7 +10,6 @@ import io.argosy.broker.api.MessageLeases.GroupTopic;
 import io.argosy.broker.api.MessageLeases.LeaseMode;
 import io.argosy.broker.api.MessageLeases.ReceiveRequest;
 import io.argosy.broker.api.MessageLeases.VisibilityChange;
-import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.state.message.DeliveryEncoder;
 import io.argosy.proto.v1.RenewLeasesRequest;
 import io.argosy.proto.v1.RenewLeasesResponse;
@@ -44,7 +43,7 @@ public record LeaseHandlers(MessageLeases leases, DeliveryEncoder encoder, Insta
             ReceiveMessageResponse.newBuilder().setStatus(Statuses.OK).build().toByteString();
 
     public void receive(CallContext context, ReceiveMessageRequest request, ResponseSink sink) {
-        int limit = LargeReceives.isRequested(request) ? LargeReceives.MESSAGES_MAX : ConsumeConfig.BATCH_MAX;
+        int limit = LargeReceives.isRequested(request) ? LargeReceives.MESSAGES_MAX : ConsumerFields.BATCH_MAX;
         LeaseMode push = LeaseRenewal.isAnnounced(request) ? LeaseMode.RENEWABLE : LeaseMode.PUSH;
         ReceiveRequest decoded = new ReceiveRequest(
                 source(request.getGroup(), request.getMessageQueue().getTopic()),

@@ -14,7 +14,6 @@ import io.argosy.broker.api.QueueReads;
 import io.argosy.broker.api.QueueReads.PullMode;
 import io.argosy.broker.api.QueueReads.PullRequest;
 import io.argosy.broker.api.QueueReads.PullResult;
-import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.state.message.DeliveryEncoder;
 import io.argosy.proto.v2.GetOffsetRequest;
 import io.argosy.proto.v2.GetOffsetResponse;
@@ -42,7 +41,7 @@ public record PullHandlers(QueueReads reads, Offsets offsets, DeliveryEncoder en
                 queue(request.getMessageQueue()),
                 request.getOffset(),
                 ConsumerFields.selector(request.getFilterExpression()),
-                ConsumerFields.batchSize(request.getBatchSize(), context, ConsumeConfig.BATCH_MAX),
+                ConsumerFields.batchSize(request.getBatchSize(), context, ConsumerFields.BATCH_MAX),
                 ConsumerFields.waitMax(request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
                 isRemoting(request) ? PullMode.REMOTING_CONSUMER : mode);
         reads.pull(context, decoded, sink.streaming(result -> send(sink, result)));

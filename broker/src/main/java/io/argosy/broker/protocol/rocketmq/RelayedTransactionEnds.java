@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.argosy.broker.leader.timer.RecallHandle;
+import io.argosy.broker.api.RecallHandle;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.EndTransactionRequest;
 import io.argosy.server.remoting.ClassicSignature;

@@ -3,7 +3,7 @@ package io.argosy.broker.leader.leases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.leader.timer.RecallHandle;
+import io.argosy.broker.api.RecallHandle;
 import io.argosy.proto.v2.AckMessageEntry;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.RecallMessageRequest;

@@ -7,7 +7,7 @@ import com.google.protobuf.Timestamp;
 import com.google.protobuf.UnknownFieldSet;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.LeaderUnderTest.Answer;
-import io.argosy.broker.leader.timer.RecallHandle;
+import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.Hold;

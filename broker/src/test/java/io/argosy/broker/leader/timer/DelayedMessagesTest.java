@@ -9,6 +9,7 @@ import com.google.protobuf.Timestamp;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.LeaderUnderTest.Answer;
 import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.leader.core.Access;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.TopicUse;

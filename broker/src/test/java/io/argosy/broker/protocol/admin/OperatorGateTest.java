@@ -2,7 +2,7 @@ package io.argosy.broker.protocol.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.leader.timer.RecallHandle;
+import io.argosy.broker.api.RecallHandle;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.Grant;

@@ -1,4 +1,4 @@
-package io.argosy.broker.leader.timer;
+package io.argosy.broker.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

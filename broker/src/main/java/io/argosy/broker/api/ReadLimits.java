@@ -1,0 +1,15 @@
+package io.argosy.broker.api;
+
+import java.time.Duration;
+
+/** The limits to which the broker reduces the requests of {@link QueueReads} and {@link MessageLeases}. */
+public final class ReadLimits {
+
+    /** The longest time that a request waits for a message. */
+    public static final Duration WAIT_MAX = Duration.ofSeconds(20);
+
+    /** The maximum number of messages in one result. */
+    public static final int MESSAGES_MAX = 1024;
+
+    private ReadLimits() {}
+}
