@@ -63,23 +63,12 @@ class BrokerArchitectureTest {
         classes().should().resideInAnyPackage(union(BOTTOM_TO_TOP)).check(CLASSES);
     }
 
+    /** Argosy's own generated package also defines value types, such as the cluster settings, which are allowed. */
     @Test
-    void apiUsesNoGeneratedClassAndNoGrpc() {
+    void apiAndLeaderLayerUseNoRocketMqTypeNoRpcMessageAndNoGrpc() {
         noClasses()
                 .that()
-                .resideInAnyPackage(API)
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage("io.argosy.proto..", "io.grpc..")
-                .check(CLASSES);
-    }
-
-    /** Argosy's own generated package also defines data, such as the cluster settings, which the leader may use. */
-    @Test
-    void leaderLayerUsesNoRocketMqTypeNoRpcMessageAndNoGrpc() {
-        noClasses()
-                .that()
-                .resideInAnyPackage(LEADER)
+                .resideInAnyPackage(union(List.of(API, LEADER)))
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("io.argosy.proto.v2..", "io.grpc..")

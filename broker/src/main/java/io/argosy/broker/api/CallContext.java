@@ -3,13 +3,12 @@ package io.argosy.broker.api;
 import io.argosy.wire.access.Identity;
 
 /**
- * A call and its caller, as the replica that holds the client's connection saw them; travels with a forwarded call.
+ * The caller and the deadline of one request. A replica that forwards the request to the leader also forwards them.
  *
- * @param language x-mq-language, empty if the client sent none
- * @param namespace that keeps the client's names apart from others; empty if none does
- * @param userAgent gRPC's own header
- * @param deadlineNanos on this process's monotonic clock; the answer must leave before it
- * @param waitedNanos since the client called: with other leaders, or while there was none
+ * @param language the client's programming language; empty if the client reports none
+ * @param namespace the prefix that separates the client's names from those of other clients; empty if there is none
+ * @param deadlineNanos the time by which the response must be sent, on this process's monotonic clock
+ * @param waitedNanos how long the request has already waited, at earlier leaders or while there was no leader
  */
 public record CallContext(
         String clientId,
@@ -23,7 +22,7 @@ public record CallContext(
         long waitedNanos)
         implements Caller {
 
-    /** Of a call that has just arrived; where from does not matter. */
+    /** Creates the context of an unauthenticated request that has just arrived. */
     public CallContext(
             String clientId,
             String language,
@@ -34,7 +33,7 @@ public record CallContext(
         this(clientId, Identity.NONE, "", language, clientVersion, namespace, userAgent, deadlineNanos, 0);
     }
 
-    /** Whether the calls differ at most in their times. */
+    /** Returns whether the contexts differ at most in their times. */
     public boolean hasCallerOf(CallContext other) {
         return clientId.equals(other.clientId)
                 && identity.equals(other.identity)

@@ -3,28 +3,25 @@ package io.argosy.broker.api;
 import io.argosy.server.session.ClientKey;
 import io.argosy.wire.access.Identity;
 
-/**
- * The client that makes a call, as seen by the replica that holds its connection. One for a call, one for a whole
- * stream.
- */
+/** The client that makes a request, as seen by the replica that holds its connection. A stream has one caller. */
 public interface Caller {
 
-    /** Header x-mq-client-id, empty if the client sent none. */
+    /** Returns the ID that the client reports; empty if it reports none. */
     String clientId();
 
-    /** Whose access key it has. */
+    /** Returns the user that the client authenticated as. */
     Identity identity();
 
-    /** What servers call it: two users may come with the same id. */
+    /** Returns a key that is unique across users, who may report the same client ID. */
     default String client() {
         return ClientKey.of(identity(), clientId());
     }
 
-    /** What it calls the topic of this full name. */
+    /** Returns the client's name for the topic with this full name. */
     default String ownName(String topic) {
         return topic;
     }
 
-    /** Where its connection comes from, {@code host:port}; empty if another replica passed the call on. */
+    /** Returns the client's {@code host:port}; empty if another replica forwarded the request. */
     String address();
 }

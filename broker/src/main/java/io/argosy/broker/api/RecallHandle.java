@@ -12,9 +12,10 @@ import java.util.Base64;
 import java.util.Optional;
 
 /**
- * By which a client names a message that waits. As text: see {@link RecallHandles}.
+ * The contents of a recall handle or a transaction ID, by which a client names a delayed or half message.
+ * {@link RecallHandles} defines the text form.
  *
- * @param dueMillis 0 if it waits for the commit of its transaction: then this is the transaction's id
+ * @param dueMillis the delivery time; 0 for a half message
  */
 public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long ticket, String messageId) {
 
@@ -26,7 +27,7 @@ public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long
         return RecallHandles.text(brokerGroup, topicId, dueMillis, ticket, messageId);
     }
 
-    /** Of a delayed message that does not wait any more, for people. How one was recalled is remembered for a day. */
+    /** Explains why a delayed message is no longer pending. The broker remembers a recall for one day. */
     public String fate(long nowMillis) {
         String due = "it was due at " + Instant.ofEpochMilli(dueMillis);
         return nowMillis < dueMillis + WaitingMessage.WITHDRAWN_REMEMBERED_MILLIS
@@ -35,7 +36,7 @@ public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long
                 : "unknown: " + due + ", and the broker no longer records whether it was recalled before that";
     }
 
-    /** Empty if no server made it. */
+    /** Returns empty if the text is not a handle that a broker issued. */
     public static Optional<RecallHandle> decode(String text) {
         try {
             ByteBuffer bytes = ByteBuffer.wrap(Base64.getUrlDecoder().decode(text));

@@ -1,6 +1,6 @@
 /**
- * What all calls of clients need: the group's leader, a call that only the leader serves and where its answer goes, the
- * caller and its rights, the way to a topic, and the way into the log. Knows nothing of the network.
+ * The services that all parts of the leader layer share: the leadership state, permission checks, topic lookups,
+ * proposals to the Raft log, timers and the memory budget.
  */
 @NullMarked
 package io.argosy.broker.leader.core;

@@ -1,7 +1,7 @@
 /**
- * SendMessage at the leader: {@link io.argosy.broker.leader.publish.SendMessage} checks, chooses the queue, proposes and
- * answers; {@link io.argosy.broker.state.queue.PublishApplier} decides on every replica, in log order, which messages are new
- * and what offsets they get. The leader decides nothing beforehand that another leader could decide otherwise.
+ * Publishing at the leader: individual messages, compact batches and atomic sends. The leader validates messages,
+ * chooses their queues and proposes them. The appliers in {@link io.argosy.broker.state.queue} deduplicate the messages
+ * and assign their offsets, on every replica and in log order, so a change of leader cannot change the result.
  */
 @NullMarked
 package io.argosy.broker.leader.publish;

@@ -223,9 +223,11 @@ public final class OrphanChecks implements QuestionSource, AskedTransactions, Au
             // Clients look at it as at one that they receive.
             DeliveryFacts facts =
                     new DeliveryFacts("", half.queueId(), 0, half.dueMillis(), Optional.empty(), 1, Optional.empty());
-            EditableMessage message = EditableMessage.parse(encoder.message(half.bytes(), facts).asReadOnlyByteBuffer())
+            EditableMessage message = EditableMessage.parse(
+                            encoder.message(half.bytes(), facts).asReadOnlyByteBuffer())
                     .putProperty(CHECK_TIMES, Integer.toString(checks(half) + 1));
-            RecallHandle id = new RecallHandle(brokerGroup, half.topicId(), new Until.Commit(), half.ticket(), message.id());
+            RecallHandle id =
+                    new RecallHandle(brokerGroup, half.topicId(), new Until.Commit(), half.ticket(), message.id());
             ByteBuffer command = checkEncoder.encode(message.serialize(), id.encode());
             return Optional.of(ProducerQuestion.newBuilder()
                     .setNumber(half.ticket())

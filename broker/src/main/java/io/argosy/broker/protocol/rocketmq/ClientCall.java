@@ -1,33 +1,31 @@
 package io.argosy.broker.protocol.rocketmq;
 
 /**
- * What the broker knows of a method of clients that its leader answers. To which broker group a call belongs stands in
- * its request.
+ * A row of {@link ClientCalls}: one gRPC method that only the leader serves.
  *
- * @param answers at the leader
- * @param messages count for the quotas of its user
- * @param withoutLeader what the client hears
+ * @param answers the handler at the leader
+ * @param messages determines which quotas of the user the call is charged to
  */
 public record ClientCall(LeaderCall answers, Messages messages, WithoutLeader withoutLeader) {
 
-    /** Which way a call carries messages. */
+    /** The direction in which a call carries messages. */
     public enum Messages {
         NONE,
         IN,
-        /** They may be long, and acknowledgements of the same client come first. */
+        /** The responses may be large, so the client's acknowledgements take precedence. */
         OUT
     }
 
-    /** If no leader took the call in time, or one did and was lost (client-plane 2). */
+    /** The response if no leader accepted the call in time, or if the leader was lost during the call. */
     public enum WithoutLeader {
         REPEAT,
-        /** Official clients repeat a send by themselves, after some codes at once. */
+        /** An error that makes RocketMQ clients retry the send. */
         SEND_AGAIN,
-        /** The client has waited for messages, and none came. */
+        /** The response of a long poll that found no message. */
         NO_MESSAGE
     }
 
-    /** The same, answered by something that stands before this. */
+    /** Returns this row with another handler, usually one that wraps the current handler. */
     public ClientCall with(LeaderCall before) {
         return new ClientCall(before, messages, withoutLeader);
     }

@@ -5,7 +5,7 @@ import io.argosy.broker.leader.quota.Direction;
 import io.argosy.broker.leader.quota.UserQuota;
 import java.util.function.LongSupplier;
 
-/** Counts the messages of an answer for their user. */
+/** Charges the messages in a call's responses to the user's quota. */
 final class CountingSink extends ForwardingSink {
 
     /** Answers that deliver begin with {@code Message message = 2}. */

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.argosy.proto.v2.Status;
 import java.util.List;
 
-/** Passes everything on: for those that only look at some of it. */
+/** A sink that delegates every method, as a base class for sinks that observe the responses. */
 public abstract class ForwardingSink implements ResponseSink {
 
     private final ResponseSink sink;

@@ -8,15 +8,15 @@ import io.argosy.broker.api.CallContext;
 import io.argosy.proto.v2.Code;
 
 /**
- * One method of apache.rocketmq.v2.MessagingService that only the leader can serve, from request bytes to response
- * bytes. Called on a transport thread of the leader, whichever replica the client is connected to: must not block.
+ * The handler of a gRPC method that only the leader serves. It turns request bytes into response bytes. It is called on
+ * a network thread of the leader, whichever replica the client is connected to, and must not block.
  */
 @FunctionalInterface
 public interface LeaderCall {
 
     void handle(CallContext context, ByteString request, ResponseSink sink);
 
-    /** The same from a request that was read. A {@link BrokerError} that this throws is the answer. */
+    /** A handler that takes a parsed request. A {@link BrokerError} that it throws becomes the response. */
     @FunctionalInterface
     interface OfRequest<Q> {
         void handle(CallContext context, Q request, ResponseSink sink);

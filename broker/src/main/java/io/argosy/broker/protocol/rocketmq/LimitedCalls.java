@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls that bring or fetch messages, within the quotas of their users. What is too much waits for its turn for as long
- * as its client does, so that a program is slowed and sees no error: some official clients repeat no send that is
- * refused. What would come too late, or finds no room to wait, is refused.
+ * Applies the users' rate quotas to the calls that send or receive messages. A call above the quota is delayed until
+ * its deadline at most, so that the application slows down without an error: some RocketMQ clients do not retry a
+ * rejected send. A call is rejected if it would miss its deadline, or if too many bytes of its user are waiting.
  */
 public final class LimitedCalls {
 

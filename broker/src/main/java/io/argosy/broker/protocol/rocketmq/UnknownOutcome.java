@@ -10,8 +10,8 @@ import io.argosy.proto.v2.Status;
 import io.argosy.wire.protocol.Statuses;
 
 /**
- * Answers to sends that an earlier leader may have stored before it was lost. If the next one refuses the
- * repetition, that refuses nothing: the first try may stand in the log.
+ * Rewrites the response to a send that was retried after a leader was lost. If the new leader rejects the retry, the
+ * first attempt may still be in the log, so the client must not conclude that nothing was stored.
  */
 public final class UnknownOutcome {
 

@@ -1,5 +1,6 @@
 /**
- * The client plane: listener, dispatch, forwarding to the leader, encode and decode; no rules of its own.
+ * RocketMQ's gRPC protocol: the listener, the forwarding of calls to the leader, and the handlers that translate between
+ * protobuf messages and the broker API. {@link io.argosy.broker.protocol.rocketmq.ClientCalls} lists the handlers.
  */
 @NullMarked
 package io.argosy.broker.protocol.rocketmq;
