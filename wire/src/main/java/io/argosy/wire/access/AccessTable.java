@@ -17,14 +17,14 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Users and their rights, ready to be asked for each call. Immutable. */
+/** The users and their permissions, indexed for the authentication and authorization of each request. Immutable. */
 public final class AccessTable {
 
-    /** No users: every client may do everything. */
+    /** The table without users, which allows every request. */
     public static final AccessTable NONE =
             new AccessTable(AccessMode.ACCESS_MODE_OFF, Map.of(), new Granted(), true, false, user -> {});
 
-    /** The name that stands for every user. */
+    /** The wildcard user name, whose grants apply to every user. */
     public static final String EVERYONE = "*";
 
     private final AccessMode mode;
@@ -43,7 +43,7 @@ public final class AccessTable {
             long certificatesSinceMillis,
             Granted granted) {}
 
-    /** Few rights have a prefix, so those are looked at one after the other. */
+    /** The permissions granted to one user. Prefix permissions are rare, so they are searched linearly. */
     private static final class Granted {
         private final Set<Right> exact = new HashSet<>();
         private final List<Right> prefixes = new ArrayList<>();
@@ -83,17 +83,17 @@ public final class AccessTable {
         this.olderSecrets = olderSecrets;
     }
 
-    /** @param secret without which no signature can be checked */
+    /** @param secret the cluster secret, which decrypts the users' secrets for signature verification */
     public static AccessTable of(ClusterSettings settings, ClusterSecret secret) {
         return of(settings, secret, user -> {});
     }
 
-    /** @param olderSecrets hears of users that sign with the older one of their two secrets, on any thread */
+    /** @param olderSecrets called, on any thread, with each user that signs with the older of its two secrets */
     public static AccessTable of(ClusterSettings settings, ClusterSecret secret, Consumer<String> olderSecrets) {
         return of(settings, SecretKeeper.of(settings, secret), olderSecrets);
     }
 
-    /** Knows who may do what, and can check no signature. */
+    /** Returns a table that can check permissions but cannot verify signatures. */
     public static AccessTable ofRights(ClusterSettings settings) {
         return of(settings, Optional.empty(), user -> {});
     }
@@ -127,12 +127,13 @@ public final class AccessTable {
                 accounts,
                 everyone,
                 keeper.isPresent() || settings.getUsersCount() == 0,
-                // Nothing is refused in that mode, and operators see whose clock is wrong.
+                // Log-only mode rejects nothing, and checking the dates shows operators which clients have a wrong
+                // clock.
                 settings.getSignaturesEnd() || settings.getAccess() == AccessMode.ACCESS_MODE_LOG,
                 olderSecrets);
     }
 
-    /** Empty for one that only a newer program understands. */
+    /** Parses a grant. Returns empty for a grant that only a newer version understands. */
     private static Optional<Right> right(Grant grant) {
         try {
             return Right.Action.of(grant.getAction()).map(action -> Right.parse(action, grant.getResource()));
@@ -141,34 +142,34 @@ public final class AccessTable {
         }
     }
 
-    /** Whether clients are asked for rights; one that a newer program brought refuses as ON does. */
+    /** Returns whether access control is off. An unknown mode from a newer version is enforced like {@code ON}. */
     public boolean isOff() {
         return mode == AccessMode.ACCESS_MODE_OFF;
     }
 
-    /** Missing rights are counted, and the call goes on. */
+    /** Returns whether requests without permission are only counted, and not rejected. */
     public boolean isLogOnly() {
         return mode == AccessMode.ACCESS_MODE_LOG;
     }
 
     /**
-     * Whether the cluster was told so by a program that knows it: clients and operators of before must have time to
-     * follow.
+     * Returns whether signatures expire. Expiry must be enabled explicitly, so that existing clusters have time to
+     * adapt their clients.
      */
     public boolean signaturesEnd() {
         return signaturesEnd;
     }
 
-    /** Whether the secrets of the users could be read. */
+    /** Returns whether the users' secrets could be decrypted. */
     public boolean isOpen() {
         return isOpen;
     }
 
     /**
-     * Whose access key signed the text, whenever that was.
+     * Identifies the user whose access key signed the text, without checking the age of the signature.
      *
-     * @param authorization header of the client, empty if it has none
-     * @param signed text of the header that it signed
+     * @param authorization the client's authorization header, or empty if it sent none
+     * @param signed the value of the signed date header
      */
     public Identity identify(String authorization, String signed) {
         if (authorization.isEmpty() || accounts.isEmpty()) {
@@ -194,19 +195,23 @@ public final class AccessTable {
         return account.disabled ? Identity.invalid("user '" + user + "' is disabled") : Identity.of(user);
     }
 
-    /** As whom the client says that it signs; empty if it sends no access key. Of a stranger, it may be any text. */
+    /**
+     * Returns the access key that the client claims, or empty if it sent none. The value is unverified and can be any
+     * text.
+     */
     public static String accessKey(String authorization) {
         return Signature.parse(authorization).map(Signature::accessKey).orElse("");
     }
 
     /**
-     * Whose access key signed the call when it began; without a key, the user that the client's certificate stands for.
+     * Identifies a client by the access key that signed the start of the call or, if it sent no key, by its TLS
+     * certificate.
      */
     public Identity identify(ClientHeaders client) {
         return identify(client, signaturesEnd, false);
     }
 
-    /** The same for an operator's call, which {@code argosy} signs with the time of UTC. */
+    /** Identifies the caller of an admin request. The signature always expires, and its date must be in UTC. */
     public Identity identifyOperator(ClientHeaders client) {
         return identify(client, true, true);
     }
@@ -223,7 +228,7 @@ public final class AccessTable {
                 : key;
     }
 
-    /** The user that a certificate of that time stands for. */
+    /** Identifies the user named by a client certificate that was issued at the given time. */
     public Identity certified(String user, long sinceMillis) {
         Account account = accounts.get(user);
         if (account == null) {
@@ -238,9 +243,9 @@ public final class AccessTable {
     }
 
     /**
-     * Whose access key signed a request of a classic client.
+     * Identifies the user whose access key signed a remoting request.
      *
-     * @param signature base64 of HMAC-SHA1 over the bytes
+     * @param signature the Base64-encoded HMAC-SHA1 of the signed bytes
      */
     public Identity identify(String accessKey, byte[] signed, String signature) {
         Account account = accounts.get(accessKey);
@@ -250,11 +255,15 @@ public final class AccessTable {
         return account.disabled ? Identity.invalid("user '" + accessKey + "' is disabled") : Identity.of(accessKey);
     }
 
-    /** The newest secret is the last. */
+    /**
+     * Returns whether one of the user's secrets produced the signature. Tries the newest secret, which is the last,
+     * first.
+     */
     private boolean hasSigned(String user, Account account, Predicate<byte[]> isBy) {
         for (int i = account.secrets.size() - 1; i >= 0; i--) {
             byte[] secret = account.secrets.get(i);
-            // Older programs stored the byte order mark of a file with the secret, and applications may sign with it.
+            // Older versions stored a file's byte order mark as part of the secret, and applications may sign with that
+            // mark.
             if (isBy.test(secret) || isBy.test(SavedText.otherwiseMarked(secret))) {
                 if (i < account.secrets.size() - 1) {
                     olderSecrets.accept(user);
@@ -272,7 +281,7 @@ public final class AccessTable {
                         + " 'argosy cluster rekey'");
     }
 
-    /** Whether the user is there, and may do anything at all. */
+    /** Returns whether the user exists and is not disabled. */
     public boolean isActive(String user) {
         Account account = accounts.get(user);
         return account != null && !account.disabled;
@@ -289,15 +298,15 @@ public final class AccessTable {
         return account != null && !account.remotingAdmin;
     }
 
-    /** Whether a verified user may. */
+    /** Returns whether an authenticated user has the permission. */
     public boolean allows(String user, Right wanted) {
         return why(user, wanted).isPresent();
     }
 
     /**
-     * By what the user may, for people; empty if it may not.
+     * Describes the grant that gives the user the permission. Returns empty if the user lacks the permission.
      *
-     * @param user or {@link #EVERYONE}, which is the name of no user
+     * @param user a user name, or {@link #EVERYONE} to check only the wildcard grants
      */
     public Optional<String> why(String user, Right wanted) {
         if (user.equals(EVERYONE)) {

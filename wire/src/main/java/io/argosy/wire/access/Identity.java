@@ -1,10 +1,10 @@
 package io.argosy.wire.access;
 
 /**
- * Whose access key a client has.
+ * The result of authenticating a client.
  *
- * @param user empty if it has none that is valid
- * @param problem why not, for people
+ * @param user the user name, or empty if authentication failed
+ * @param problem the human-readable reason why authentication failed
  */
 public record Identity(String user, String problem) {
 
@@ -14,15 +14,20 @@ public record Identity(String user, String problem) {
     private static final String UNKNOWN_BEGIN = "there is no user '";
     private static final String UNKNOWN_END = "' with this secret";
 
-    /** Of a user's name, which a stranger may make as long as it likes. */
+    /**
+     * The maximum length of a user name in an error message. An unauthenticated client can send a name of any length.
+     */
     private static final int NAME_CHARS_MAX = 127;
 
-    /** Of a client on another machine, at a port that takes only users from there: it has no right in any mode. */
+    /**
+     * Returns the identity of an unauthenticated remote client on a port that requires remote clients to authenticate.
+     * Such a client has no permissions in any access mode.
+     */
     public Identity keptOut() {
         return invalid(KEPT_OUT + problem + "; an operator makes one with 'argosy user create'");
     }
 
-    /** Told by the text, as {@link #isUnknownKey}. */
+    /** Returns whether {@link #keptOut} created this identity, which is recognized by the text of the problem. */
     public boolean isKeptOut() {
         return problem.startsWith(KEPT_OUT);
     }
@@ -35,15 +40,15 @@ public record Identity(String user, String problem) {
         return new Identity("", problem);
     }
 
-    /** @param user as the client calls it */
+    /** @param user the access key that the client sent */
     static Identity unknownKey(String user) {
         String shown = user.length() <= NAME_CHARS_MAX ? user : user.substring(0, NAME_CHARS_MAX) + "...";
         return invalid(UNKNOWN_BEGIN + shown + UNKNOWN_END);
     }
 
     /**
-     * Whether it has an access key that anybody could have made up. Told by the text, which goes from server to server
-     * and to tools.
+     * Returns whether the client sent an unknown access key or a wrong signature. The check uses the problem's text,
+     * because that text is what servers forward to each other and to tools.
      */
     public boolean isUnknownKey() {
         return problem.startsWith(UNKNOWN_BEGIN) && problem.endsWith(UNKNOWN_END);

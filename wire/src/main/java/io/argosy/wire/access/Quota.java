@@ -2,7 +2,7 @@ package io.argosy.wire.access;
 
 import io.argosy.proto.v1.User;
 
-/** What a user can have a limit for; 0 is none. */
+/** The kinds of per-user quota. A limit of 0 means unlimited. */
 public enum Quota {
     BYTES_IN("bytes-in", "a second"),
     MESSAGES_IN("messages-in", "a second"),
@@ -23,7 +23,7 @@ public enum Quota {
         this.unit = unit;
     }
 
-    /** As operators write it. */
+    /** Returns the quota's name in commands and messages. */
     public String label() {
         return label;
     }
@@ -60,7 +60,7 @@ public enum Quota {
         }
     }
 
-    /** Such as "messages-in: 100 a second". */
+    /** Formats a limit for display, for example "messages-in: 100 a second". */
     public String text(long limit) {
         return label + ": " + Long.toUnsignedString(limit) + " " + unit;
     }

@@ -5,8 +5,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who signed the last calls. Official clients sign a date in whole seconds: so the calls of one second have the same
- * signature, and one check serves them all. Bounded: a call takes the place of another one. Thread-safe.
+ * Caches the results of signature verification. RocketMQ gRPC clients sign a date in whole seconds, so all requests of
+ * one second share a signature and need one check. The cache has a fixed size, and a new entry replaces the entry in
+ * its slot. Thread-safe.
  */
 final class RecentCalls {
 

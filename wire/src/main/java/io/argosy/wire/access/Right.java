@@ -7,21 +7,21 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * To do something with topics or consumer groups: with one of the name, or with all whose names begin so. Or with the
- * cluster.
+ * A permission to perform an action on the cluster, on one topic or consumer group, or on all whose names share a
+ * prefix.
  *
- * @param name empty for the cluster
- * @param prefix whether the name is the begin of names
+ * @param name the resource name or name prefix; empty for the cluster
+ * @param prefix whether {@code name} is a prefix
  */
 public record Right(Action action, Resource resource, String name, boolean prefix) {
 
-    /** What is done with a resource. */
+    /** The operations that a permission can allow. */
     public enum Action {
         PUBLISH(GrantedAction.GRANTED_ACTION_PUBLISH),
         SUBSCRIBE(GrantedAction.GRANTED_ACTION_SUBSCRIBE),
-        /** To look, as operators do: at all but what messages hold. */
+        /** Allows viewing settings and status, but not message contents. */
         DESCRIBE(GrantedAction.GRANTED_ACTION_DESCRIBE),
-        /** To change, and to look. */
+        /** Allows changes, and includes {@link #DESCRIBE}. */
         MANAGE(GrantedAction.GRANTED_ACTION_MANAGE);
 
         private final GrantedAction told;
@@ -34,12 +34,12 @@ public record Right(Action action, Resource resource, String name, boolean prefi
             return this == wanted || (this == MANAGE && wanted == DESCRIBE);
         }
 
-        /** As it stands in the table. */
+        /** Returns the protobuf value that the cluster settings store for this action. */
         public GrantedAction told() {
             return told;
         }
 
-        /** Empty for one that a newer program knows. */
+        /** Converts a protobuf value. Returns empty for an action that only a newer version knows. */
         public static Optional<Action> of(GrantedAction told) {
             for (Action action : values()) {
                 if (action.told == told) {
@@ -50,24 +50,27 @@ public record Right(Action action, Resource resource, String name, boolean prefi
         }
     }
 
-    /** What something is done with. */
+    /** The types of resource that a permission can apply to. */
     public enum Resource {
         TOPIC,
         GROUP,
-        /** Its replicas and their disks, and what belongs to no topic or consumer group. */
+        /** The replicas, their disks, and everything that does not belong to a topic or consumer group. */
         CLUSTER
     }
 
-    /** To look at the whole cluster. */
+    /** The permission to view the whole cluster. */
     public static final Right DESCRIBE_CLUSTER = new Right(Action.DESCRIBE, Resource.CLUSTER, "", false);
 
-    /** To change what belongs to no topic or consumer group, or to one that is not known. */
+    /** The permission to change anything that does not belong to a known topic or consumer group. */
     public static final Right MANAGE_CLUSTER = new Right(Action.MANAGE, Resource.CLUSTER, "", false);
 
-    /** To one resource. The dead letters and the retries of a consumer group belong to the group. */
+    /**
+     * Returns the permission for an action on one resource. Dead-letter and retry topics count as part of their
+     * consumer group.
+     */
     public static Right to(Action action, Resource resource, String name) {
         if (resource == Resource.TOPIC && ResourceNames.isRetries(name)) {
-            // Its consumers write there, too.
+            // The group's consumers also write to its retry topic.
             return new Right(
                     action == Action.PUBLISH ? Action.SUBSCRIBE : action,
                     Resource.GROUP,
@@ -80,9 +83,9 @@ public record Right(Action action, Resource resource, String name, boolean prefi
     }
 
     /**
-     * From a text such as {@code topic:orders}, {@code topic:orders-*} or {@code group:billing}.
+     * Parses a resource such as {@code topic:orders}, {@code topic:orders-*} or {@code group:billing}.
      *
-     * @throws IllegalArgumentException if it is none; the message says why
+     * @throws IllegalArgumentException if the resource is invalid or does not support the action
      */
     public static Right parse(Action action, String text) {
         if (text.equals("cluster")) {
@@ -122,31 +125,31 @@ public record Right(Action action, Resource resource, String name, boolean prefi
         return new Right(action, resource, begin, prefix);
     }
 
-    /** Whether it holds the other one, which is to one resource. */
+    /** Returns whether this permission includes the wanted permission, which must name a single resource. */
     boolean holds(Right wanted) {
         return action.includes(wanted.action)
                 && resource == wanted.resource
                 && (prefix ? wanted.name.startsWith(name) : wanted.name.equals(name));
     }
 
-    /** As {@link #parse} takes it. */
+    /** Returns the resource in the format that {@link #parse} accepts. */
     public String resourceText() {
         return resource == Resource.CLUSTER ? lower(resource) : lower(resource) + ':' + name + (prefix ? "*" : "");
     }
 
-    /** The right to the same resource that includes this one, if there is such a one. */
+    /** Returns the stronger permission on the same resource that includes this permission, if there is any. */
     Optional<Right> larger() {
         return action == Action.DESCRIBE
                 ? Optional.of(new Right(Action.MANAGE, resource, name, prefix))
                 : Optional.empty();
     }
 
-    /** What {@code argosy acl grant USER} needs in a shell. */
+    /** Returns the shell-quoted arguments with which {@code argosy acl grant USER} grants this permission. */
     public String inCommand() {
         return lower(action) + ' ' + ShownName.word(resourceText());
     }
 
-    /** For people, such as {@code publish topic:orders}. */
+    /** Returns a human-readable form, such as {@code publish topic:orders}. */
     @Override
     public String toString() {
         return lower(action) + ' ' + resourceText();

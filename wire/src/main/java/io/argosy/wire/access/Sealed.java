@@ -9,7 +9,7 @@ import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
-/** Short secrets, encrypted with AES-GCM: a random nonce, then the rest. */
+/** Encrypts short secrets with AES-GCM. The output is a random nonce followed by the ciphertext and the tag. */
 final class Sealed {
 
     static final int KEY_BYTES = 32;
@@ -32,7 +32,7 @@ final class Sealed {
         }
     }
 
-    /** Empty if it was sealed with another key, or is damaged. */
+    /** Decrypts the bytes. Returns empty if they were encrypted with another key or are corrupt. */
     static Optional<byte[]> open(byte[] key, byte[] sealed) {
         if (sealed.length < NONCE_BYTES + TAG_BITS / 8) {
             return Optional.empty();

@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Encrypts the secrets of users, which brokers need in the clear to check signatures. The key is random; it stands in
- * the table, locked with the cluster secret. So the cluster gets another secret without any change of the users'.
+ * Encrypts and decrypts the users' secrets, which brokers need in plaintext to verify signatures. The data key is
+ * random and is stored in the cluster settings, wrapped with the cluster secret. Rotating the cluster secret therefore
+ * does not change the users' secrets.
  */
 public final class SecretKeeper {
 
@@ -21,7 +22,7 @@ public final class SecretKeeper {
         this.key = key;
     }
 
-    /** Empty if the table has no key that this cluster secret opens. */
+    /** Unwraps the data key. Returns empty if the settings hold no key that this cluster secret can decrypt. */
     public static Optional<SecretKeeper> of(ClusterSettings settings, ClusterSecret secret) {
         List<byte[]> locks = secret.derive(PURPOSE);
         return settings.getLockedKeysList().stream()
@@ -30,26 +31,26 @@ public final class SecretKeeper {
                 .map(SecretKeeper::new);
     }
 
-    /** With a key of its own; {@link #lockedWith} must get into the table. */
+    /** Generates a new data key. The caller must store the result of {@link #lockedWith} in the cluster settings. */
     public static SecretKeeper fresh(SecureRandom random) {
         byte[] key = new byte[Sealed.KEY_BYTES];
         random.nextBytes(key);
         return new SecretKeeper(key);
     }
 
-    /** The key, for the table; once for each secret that the cluster has while that is being changed. */
+    /** Returns the data key wrapped once with each cluster secret. There are two cluster secrets during a rotation. */
     public List<ByteString> lockedWith(ClusterSecret secret, SecureRandom random) {
         return secret.derive(PURPOSE).stream()
                 .map(lock -> ByteString.copyFrom(Sealed.seal(lock, key, random)))
                 .toList();
     }
 
-    /** A user's secret, for the table. */
+    /** Encrypts a user's secret for storage in the cluster settings. */
     public ByteString seal(byte[] userSecret, SecureRandom random) {
         return ByteString.copyFrom(Sealed.seal(key, userSecret, random));
     }
 
-    /** Empty if another key has sealed it. */
+    /** Decrypts a user's secret. Returns empty if it was encrypted with another data key. */
     public Optional<byte[]> open(ByteString sealed) {
         return Sealed.open(key, sealed.toByteArray());
     }

@@ -12,19 +12,22 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * What the settings of a cluster must fulfil; checked where they are changed, and by the broker that takes the change.
+ * Validates the cluster settings. Both the tool that makes a change and the broker that receives it run these checks.
  */
 public final class SettingsRules {
 
-    /** As large as a request of a tool may be, with some room. */
+    /** The maximum serialized size of the settings, slightly below the size limit of an admin request. */
     public static final int BYTES_MAX = 1_000_000;
 
-    /** Of a user: some clients put the name into a header, with commas and slashes around it. */
+    /**
+     * The pattern of valid user names. Commas and slashes are excluded, because some clients use them as delimiters in
+     * the authorization header.
+     */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._:@+=-]{0,126}");
 
     private SettingsRules() {}
 
-    /** What is wrong with a user's name. */
+    /** Returns why the user name is invalid, or empty if it is valid. */
     public static Optional<String> nameProblem(String name) {
         return NAME.matcher(name).matches()
                 ? Optional.empty()
@@ -33,7 +36,7 @@ public final class SettingsRules {
                         + " with a letter, a digit or _");
     }
 
-    /** What is wrong with the settings; empty if they may be stored. */
+    /** Returns why the settings are invalid, or empty if they can be stored. */
     public static Optional<String> problem(ClusterSettings settings) {
         Set<String> users = new HashSet<>();
         for (User user : settings.getUsersList()) {

@@ -9,14 +9,18 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * What official clients sign each call with: HMAC-SHA1 of the text of another header, under their secret. Languages
- * differ in the case of the hex digits, and in what follows the access key.
+ * The signature that a RocketMQ gRPC client sends with each call: the HMAC-SHA1 of the date header, keyed with the
+ * user's secret. The clients of different languages differ in the case of the hex digits and in the text after the
+ * access key.
  *
- * @param hex in lower case
+ * @param hex the HMAC in lowercase hex digits
  */
 record Signature(String accessKey, String hex) {
 
-    /** Empty if the header names no access key: Python signs without one, too. */
+    /**
+     * Parses an authorization header. Returns empty if it has no access key: the Python client sends a signature even
+     * without a key.
+     */
     static Optional<Signature> parse(String authorization) {
         String accessKey = "";
         String hex = "";
@@ -39,7 +43,7 @@ record Signature(String accessKey, String hex) {
                 expected.getBytes(StandardCharsets.US_ASCII), hex.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The same for classic clients, which send it as base64. */
+    /** Verifies the Base64-encoded signature of a remoting request. */
     static boolean isBy(byte[] secret, byte[] signed, String base64) {
         return MessageDigest.isEqual(
                 Base64.getEncoder().encode(Hmac.SHA1.sign(secret, signed)), base64.getBytes(StandardCharsets.UTF_8));

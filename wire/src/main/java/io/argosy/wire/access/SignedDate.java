@@ -8,14 +8,14 @@ import java.time.ZoneOffset;
 import java.util.Optional;
 
 /**
- * The date that a client signs with each call, so that a signature which others have read on the way ends. Official
- * clients for C++ and Node.js write UTC, as {@code 20260131T120000Z}. Those for Java, Go, C# and Python write the same
- * with the time of their place, and the one for Rust writes {@code 2026-01-31T13:00:00+01:00}. So most dates say when
- * they were signed to within the zones of the earth.
+ * Validates the date that a client signs with each call, so that an intercepted signature expires. The RocketMQ gRPC
+ * clients for C++ and Node.js write UTC as {@code 20260131T120000Z}. The Java, Go, C# and Python clients write their
+ * local time in the same format, and the Rust client writes {@code 2026-01-31T13:00:00+01:00}. Most dates are therefore
+ * accurate only to within the range of time zones.
  */
 final class SignedDate {
 
-    /** For clocks that are wrong, and calls that took long. */
+    /** The allowance for clock skew and slow requests. */
     static final Duration TOLERANCE = Duration.ofMinutes(15);
 
     private static final Duration EAST = Duration.ofHours(14);
@@ -23,31 +23,34 @@ final class SignedDate {
 
     private static final int COMPACT_CHARS = "20260131T120000Z".length();
 
-    /** What the calendar of Thailand is ahead, which Java and C# write there. */
+    /** The offset of the Thai Buddhist calendar, which the Java and C# clients use in a Thai locale. */
     private static final int BUDDHIST_YEARS = 543;
 
-    /** No clock is that wrong by itself. */
+    /** A date further off than this many days indicates another calendar, not clock skew. */
     private static final long CALENDAR_DAYS = 100 * 365L;
 
-    /** When it was signed, if it is the time of UTC, and whether it may be that of another place. */
+    /** A parsed date: its value when read as UTC, and whether it may actually be in a local time zone. */
     private record Read(long millis, boolean local) {}
 
     private SignedDate() {}
 
-    /** Whether the client wrote it in digits that a header cannot carry: then the signature is of another text. */
+    /**
+     * Returns whether the date was written in non-ASCII digits. A header cannot carry such digits, so the received text
+     * differs from the signed text.
+     */
     static boolean isUnreadable(String signed) {
         return signed.chars().anyMatch(one -> one == '?' || one > 0x7e);
     }
 
-    /** What to do about that, for people. */
+    /** The error message for a date in non-ASCII digits. */
     static final String UNREADABLE =
             "it signs a date in the digits of its language, which servers cannot read: start it with"
                     + " -Duser.language=en, or with another language that writes 0 to 9";
 
     /**
-     * What is wrong with the date, for people; empty if it may be of now.
+     * Returns why the date is rejected, or empty if it can be the current time.
      *
-     * @param inUtc whether the client is known to write that
+     * @param inUtc whether the client is known to write UTC
      */
     static Optional<String> problem(String signed, long nowMillis, boolean inUtc) {
         Optional<Read> read = read(signed, nowMillis);

@@ -6,7 +6,10 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A file with the secret of a user: the secret alone, or all that {@code argosy user create} has printed. */
+/**
+ * Reads a user's secret from a file that holds either the secret alone or the full output of {@code argosy user
+ * create}.
+ */
 public final class UserSecretFile {
 
     private static final Pattern PRINTED =
@@ -14,7 +17,7 @@ public final class UserSecretFile {
 
     private UserSecretFile() {}
 
-    /** Without white space at its end; empty if there is nothing in the file. */
+    /** Returns the secret without trailing whitespace, or an empty string if the file is empty. */
     public static String read(Path file) throws IOException {
         String text = SavedText.read(file).stripTrailing();
         Matcher printed = PRINTED.matcher(text);

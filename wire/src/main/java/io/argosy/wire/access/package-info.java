@@ -1,6 +1,8 @@
 /**
- * Which user may do what: the table of users and their rights, as brokers judge by it and tools change it, and the
- * signatures of clients. Knows no connection and no clock: it is told when a call came.
+ * Authentication and authorization of clients, shared by brokers and admin tools.
+ * {@link io.argosy.wire.access.AccessTable} verifies request signatures and checks permissions against the users and
+ * grants in the cluster settings. The package has no connections, threads or clock: callers pass in the time of each
+ * request.
  */
 @NullMarked
 package io.argosy.wire.access;

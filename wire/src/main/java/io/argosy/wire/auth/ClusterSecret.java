@@ -24,8 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What all processes of one cluster share, and no others: one secret, or two while it is being changed. Two processes
- * know each other as long as they have one secret in common. Never printed, never sent. Any thread.
+ * The secret with which the processes of a cluster authenticate each other. It holds two values during a rotation, and
+ * two processes accept each other if they have one value in common. The secret is never logged or transmitted.
+ * Thread-safe.
  */
 public final class ClusterSecret {
 
@@ -33,10 +34,13 @@ public final class ClusterSecret {
 
     public static final int BYTES_MIN = 16;
 
-    /** More would mean that a change was begun before the last one was over. */
+    /**
+     * The maximum number of secrets in the file. More would mean that a rotation began before the previous rotation
+     * ended.
+     */
     static final int SECRETS_MAX = 2;
 
-    /** Stands on a line of its own between two secrets. One secret may have several lines. */
+    /** The separator line between two secrets. A single secret can span several lines. */
     private static final String BETWEEN = "\\r?\\n---[ \\t]*\\r?\\n";
 
     private static final String ALGORITHM = "HmacSHA256";
@@ -45,7 +49,7 @@ public final class ClusterSecret {
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile List<SecretKeySpec> keys;
 
-    /** Why the file could not be used when it was last looked at; empty if there was nothing wrong. Guarded by this. */
+    /** The error from the last reload of the file, or empty if the reload succeeded. Guarded by {@code this}. */
     private String problem = "";
 
     private ClusterSecret(Optional<Path> file, List<SecretKeySpec> keys) {
@@ -53,25 +57,26 @@ public final class ClusterSecret {
         this.keys = keys;
     }
 
-    /** @throws IllegalArgumentException if there are fewer than {@link #BYTES_MIN} bytes */
+    /** @throws IllegalArgumentException if the secret has fewer than {@link #BYTES_MIN} bytes */
     public static ClusterSecret of(byte[] bytes) {
         return new ClusterSecret(Optional.empty(), List.of(key(bytes, "cluster secret")));
     }
 
     /**
-     * Reads the secret from a file; white space at its end is no part of it, because editors and {@code echo} add it. A
-     * line with three hyphens stands between two secrets, the newer one last.
+     * Reads the secret from a file. Trailing whitespace is ignored, because editors and {@code echo} add it. A line of
+     * three hyphens separates two secrets, with the newer secret last.
      *
-     * @throws IllegalArgumentException if a secret has fewer than {@link #BYTES_MIN} bytes, or there are more than two
+     * @throws IllegalArgumentException if a secret has fewer than {@link #BYTES_MIN} bytes, or the file has more than
+     *     two secrets
      */
     public static ClusterSecret load(Path file) throws IOException {
         return new ClusterSecret(Optional.of(file), read(file));
     }
 
     /**
-     * Writes a new one, which only this user can read from the first moment on.
+     * Writes a new random secret to a file that is created with owner-only permissions.
      *
-     * @throws FileAlreadyExistsException if there is a file
+     * @throws FileAlreadyExistsException if the file exists
      */
     public static void writeNew(Path file, SecureRandom random) throws IOException {
         byte[] secret = new byte[2 * BYTES_MIN];
@@ -92,13 +97,14 @@ public final class ClusterSecret {
     }
 
     /**
-     * A file with a byte order mark, or in UTF-16, has the secret that people see in it. Its very bytes count too, as
-     * the oldest secret: older programs know only those, and may have locked the secrets of users with them.
+     * Reads the secrets of a file. If the file has a byte order mark or is in UTF-16, the secret is the decoded text.
+     * The raw bytes are also kept, as the oldest secret, because older versions use the raw bytes and may have
+     * encrypted the users' secrets with them.
      */
     private static List<SecretKeySpec> read(Path file) throws IOException {
         String saved = Files.readString(file, StandardCharsets.ISO_8859_1);
         List<SecretKeySpec> asSaved = parse(file, saved);
-        // A second secret that a shell has appended to UTF-16 is not in that encoding.
+        // A second secret that a shell appended to a UTF-16 file is not in UTF-16.
         byte[] first = saved.split(BETWEEN, -1)[0].getBytes(StandardCharsets.ISO_8859_1);
         byte[] plain = SavedText.plain(first);
         if (plain.length == first.length || withoutSpaceAtEnd(plain).length < BYTES_MIN) {
@@ -141,8 +147,8 @@ public final class ClusterSecret {
     }
 
     /**
-     * Takes a file that has changed. If it cannot be used, what it held before still counts. To be called every second
-     * or so.
+     * Reloads the file if it has changed, and keeps the previous secrets if the file is invalid. Call this about once a
+     * second.
      */
     public synchronized void look() {
         if (file.isEmpty()) {
@@ -166,30 +172,30 @@ public final class ClusterSecret {
         }
     }
 
-    /** Runs the action after each change, in the order in which the actions came here. */
+    /** Registers an action to run after each change of the secret. Actions run in registration order. */
     public void onChange(Runnable action) {
         listeners.add(action);
     }
 
-    /** As it is at this moment, for steps that belong together. */
+    /** Returns a snapshot that reloads do not change, for steps that must use the same secrets. */
     ClusterSecret now() {
         return new ClusterSecret(Optional.empty(), keys);
     }
 
-    /** The newest alone: what is left once the one before has gone. */
+    /** Returns only the newest secret, which is the secret that remains after a rotation. */
     public ClusterSecret newest() {
         List<SecretKeySpec> now = keys;
         return new ClusterSecret(Optional.empty(), List.of(now.get(now.size() - 1)));
     }
 
-    /** How many there are: two while it is being changed, and one more if its file has a byte order mark. */
+    /** Returns the number of accepted secrets: two during a rotation, plus one if the file has a byte order mark. */
     public int count() {
         return keys.size();
     }
 
     /**
-     * HMAC-SHA256 over the role and what both sides contributed, by each secret; the role keeps a proof from being sent
-     * back.
+     * Returns, for each secret, the HMAC-SHA256 of the role, both nonces and the principal. Including the role prevents
+     * a peer from reflecting a proof.
      */
     List<ByteString> proofs(ProofRole role, ByteString clientNonce, ByteString serverNonce, String principal) {
         return macs(
@@ -199,7 +205,10 @@ public final class ClusterSecret {
                 principal.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** A key for this purpose alone, of 32 bytes, from each secret. No proof begins in the same way. */
+    /**
+     * Derives a 32-byte key for the given purpose from each secret. The HMAC input has a prefix that no authentication
+     * proof uses.
+     */
     public List<byte[]> derive(String purpose) {
         return macs(("key for " + purpose).getBytes(StandardCharsets.UTF_8)).stream()
                 .map(ByteString::toByteArray)
@@ -212,7 +221,7 @@ public final class ClusterSecret {
                 .toList();
     }
 
-    /** In constant time, so that a wrong proof does not tell how wrong it is. */
+    /** Compares two proofs in constant time, to prevent timing attacks. */
     static boolean same(ByteString expected, ByteString given) {
         return MessageDigest.isEqual(expected.toByteArray(), given.toByteArray());
     }
@@ -222,7 +231,7 @@ public final class ClusterSecret {
         return "ClusterSecret(not shown)";
     }
 
-    /** Whose proof it is. */
+    /** The side of the connection that computes a proof. */
     enum ProofRole {
         CLIENT("argosy-client"),
         SERVER("argosy-server");

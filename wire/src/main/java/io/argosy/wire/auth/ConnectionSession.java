@@ -6,27 +6,27 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * How far the proof of the secret has come on one connection. Guarded by its own monitor: calls of one connection may
- * overlap.
+ * The state of cluster-secret authentication on one inbound connection. Synchronized, because calls on one connection
+ * can overlap.
  */
 final class ConnectionSession {
 
-    /** Ends the connection. */
+    /** Closes the connection. */
     private final Runnable end;
 
-    /** Lifts the limits for strangers. */
+    /** Lifts the limits that apply to unauthenticated connections. */
     private final Runnable known;
 
     private Optional<Challenge> challenge = Optional.empty();
     private volatile Optional<Proof> proof = Optional.empty();
 
-    /** What a connection that has begun must answer. */
+    /** The challenge that the caller must answer to finish authentication. */
     record Challenge(ByteString clientNonce, ByteString serverNonce, String principal) {}
 
     /**
-     * What it has answered, to be checked again when the secrets change.
+     * The caller's response to a challenge, kept so that it can be verified again when the secrets change.
      *
-     * @param proofs one for each secret that the caller has
+     * @param proofs one HMAC for each secret that the caller has
      */
     record Proof(Challenge challenge, List<ByteString> proofs) {}
 
@@ -35,7 +35,7 @@ final class ConnectionSession {
         this.known = known;
     }
 
-    /** The caller has proved the secret. */
+    /** Marks the connection as authenticated. */
     void known() {
         known.run();
     }
@@ -44,14 +44,14 @@ final class ConnectionSession {
         challenge = Optional.of(begun);
     }
 
-    /** A challenge is good for one answer. */
+    /** Removes and returns the pending challenge, so that each challenge is answered at most once. */
     synchronized Optional<Challenge> takeChallenge() {
         Optional<Challenge> taken = challenge;
         challenge = Optional.empty();
         return taken;
     }
 
-    /** The caller has been asked for a proof, and gave none. */
+    /** Returns whether the caller received a challenge and has not answered it. */
     synchronized boolean gaveUp() {
         return challenge.isPresent() && proof.isEmpty();
     }
@@ -64,7 +64,7 @@ final class ConnectionSession {
         return proof.map(given -> given.challenge.principal);
     }
 
-    /** Ends the connection if it has proved nothing that still counts. */
+    /** Closes an authenticated connection if its proof is no longer valid. */
     void endUnless(Predicate<Proof> counts) {
         if (proof.filter(counts.negate()).isPresent()) {
             end.run();

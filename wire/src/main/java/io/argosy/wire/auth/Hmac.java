@@ -17,7 +17,7 @@ public enum Hmac {
     }
 
     /**
-     * Returns the code of the concatenated parts.
+     * Returns the HMAC of the concatenated parts.
      *
      * @throws IllegalArgumentException if the key is empty
      */

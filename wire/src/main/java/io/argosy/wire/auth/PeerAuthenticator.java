@@ -34,19 +34,19 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server's side: a guarded listener serves {@code PeerAuth} to every caller, and all else only on connections that
- * have proved the cluster secret. It ends those that know only a secret which does not count any more.
+ * The server side of cluster-secret authentication. A guarded listener serves {@code PeerAuth} to every caller, and
+ * other services only on authenticated connections. It closes connections whose secret has been removed by a rotation.
  *
- * <p>Most callers have shown a certificate that was made with the secret, and the proof tells no more than their name.
- * It counts for those with a certificate from an authority, which may sign for others as well; and programs of the
- * release before this one insist on it.
+ * <p>Most callers have already presented a certificate derived from the secret, so authentication only adds their name.
+ * It matters for callers with a CA-issued certificate, because the CA may also sign for other parties. The previous
+ * release also requires it.
  */
 public final class PeerAuthenticator {
 
-    /** The name that the caller of the current method gave when it proved the secret. */
+    /** The name with which the caller of the current RPC authenticated. */
     public static final Context.Key<String> PRINCIPAL = Context.key("argosy-principal");
 
-    /** The address of the caller of the current method; for logs. */
+    /** The address of the caller of the current RPC, for logging. */
     public static final Context.Key<SocketAddress> REMOTE_ADDRESS = Context.key("argosy-remote-address");
 
     static final int NONCE_BYTES = 32;
@@ -62,14 +62,14 @@ public final class PeerAuthenticator {
     private final RefusalLog refusals;
     private final Set<ConnectionSession> sessions = ConcurrentHashMap.newKeySet();
 
-    /** With a certificate of its own. */
+    /** Creates an authenticator with a new self-signed certificate. */
     public PeerAuthenticator(ClusterSecret secret, SecureRandom random, LongSupplier nanoClock) {
         this(PeerCredentials.of(secret, random), random, nanoClock);
     }
 
     /**
-     * @param random source of nonces
-     * @param nanoClock monotonic, paces the log lines about refused peers
+     * @param random the source of nonces
+     * @param nanoClock a monotonic clock, used to rate-limit the log lines about rejected peers
      */
     public PeerAuthenticator(PeerCredentials credentials, SecureRandom random, LongSupplier nanoClock) {
         this.credentials = credentials;
@@ -80,21 +80,21 @@ public final class PeerAuthenticator {
         secret.onChange(() -> sessions.forEach(session -> session.endUnless(this::counts)));
     }
 
-    /** Puts the listener under guard, and makes it speak TLS; call once, before it is built. */
+    /** Enables TLS and authentication on the listener. Call this once, before the listener is built. */
     public void guard(NettyServerBuilder listener) {
         tls.on(listener, refusals::refused);
         listener.addTransportFilter(new SessionFilter()).intercept(new Gate()).addService(new Service());
     }
 
     /**
-     * What else hears of callers that are refused, here and at the other listeners of the process: address and reason.
-     * It may be called for each of them, on network threads.
+     * Sets the callback that receives the address and reason of each peer that any listener of this process rejects.
+     * The callback runs on network threads.
      */
     public void onRefusal(BiConsumer<String, String> listener) {
         credentials.onRefusal(listener);
     }
 
-    /** Logs at WARN, at most once a second, that a caller was refused although it had proved the secret. */
+    /** Logs at WARN, at most once a second, that an authenticated caller was rejected. */
     public void logRefusal(@Nullable SocketAddress address, String reason) {
         refusals.refused(address, reason);
     }
@@ -111,7 +111,7 @@ public final class PeerAuthenticator {
                 .anyMatch(expected -> given.proofs().stream().anyMatch(proof -> ClusterSecret.same(expected, proof)));
     }
 
-    /** Transport attributes are immutable; the session in them is what changes. */
+    /** Attaches a mutable session to each connection, because transport attributes are immutable. */
     private final class SessionFilter extends ServerTransportFilter {
         @Override
         public Attributes transportReady(Attributes attributes) {
@@ -132,7 +132,7 @@ public final class PeerAuthenticator {
             }
             sessions.remove(session);
             if (session.gaveUp()) {
-                // A caller that finds another secret here says nothing more.
+                // A caller that detects a different secret on this server disconnects without finishing.
                 refusals.refused(
                         attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
                         "it disconnected while authenticating: it may have a different cluster secret");
@@ -156,7 +156,8 @@ public final class PeerAuthenticator {
             }
             Optional<String> principal = session.principal();
             if (principal.isEmpty()) {
-                // No WARN: an honest caller sees this once after each reconnect and then gives its proof.
+                // No warning is logged: a legitimate caller gets this status once after each reconnect, and then
+                // authenticates.
                 call.close(
                         Status.UNAUTHENTICATED.withDescription(
                                 "this connection has not authenticated with the cluster secret"),
@@ -218,7 +219,7 @@ public final class PeerAuthenticator {
         }
     }
 
-    /** The name is a stranger's: it must not be able to forge log lines. */
+    /** Sanitizes the unauthenticated caller's name, so that it cannot forge log lines. */
     private static String printable(Challenge begun) {
         return begun.principal().replaceAll("[^\\x20-\\x7e]", "?");
     }

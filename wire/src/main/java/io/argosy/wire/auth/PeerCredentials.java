@@ -11,7 +11,8 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * What a process shows to the other servers of its cluster: that it knows the secret, and a certificate made with it.
+ * The credentials that a process presents to the other servers of its cluster: the cluster secret and a TLS
+ * certificate.
  */
 public final class PeerCredentials {
 
@@ -26,7 +27,10 @@ public final class PeerCredentials {
         this.tls = tls;
     }
 
-    /** Once for each process: it makes a key, and another one whenever the secret changes. */
+    /**
+     * Creates credentials with a self-signed certificate, which is regenerated whenever the secret changes. Call this
+     * once per process.
+     */
     public static PeerCredentials of(ClusterSecret secret, SecureRandom random) {
         return with(secret, PeerTls.of(secret.derive(PURPOSE), random));
     }
@@ -36,17 +40,17 @@ public final class PeerCredentials {
         gauges.add("argosy.cluster.secrets", "Cluster secrets that this server takes", secret::count);
     }
 
-    /** Takes changed files. To be called every second or so. */
+    /** Reloads the secret and certificate files if they have changed. Call this about once a second. */
     public void look() {
         secret.look();
         tls.look();
     }
 
     /**
-     * The same with certificates of an authority, if there are any.
+     * Creates credentials that use CA-issued certificates, if files are given.
      *
-     * @param use whether certificates that servers make themselves count beside them
-     * @throws GeneralSecurityException if a file cannot be used, with the reason
+     * @param use whether self-signed cluster certificates are accepted as well
+     * @throws GeneralSecurityException if a file is invalid
      */
     public static PeerCredentials of(ClusterSecret secret, Optional<PeerFiles> files, TlsUse use, SecureRandom random)
             throws IOException, GeneralSecurityException {
@@ -73,7 +77,6 @@ public final class PeerCredentials {
         return secret;
     }
 
-    /** Its certificate. */
     public PeerTls tls() {
         return tls;
     }

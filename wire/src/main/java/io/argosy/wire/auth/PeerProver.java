@@ -30,8 +30,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * The client's side: proves the cluster secret on the connection that a channel currently has. A reconnect loses the
- * proof; the next call then fails with UNAUTHENTICATED and {@link #call} proves again.
+ * The client side of cluster-secret authentication, which applies to a channel's current connection. After a reconnect,
+ * the next call fails with UNAUTHENTICATED, and {@link #call} authenticates again.
  */
 public final class PeerProver {
 
@@ -41,19 +41,18 @@ public final class PeerProver {
     private final SecureRandom random;
     private final Duration timeout;
 
-    /** The last one on each connection; guarded by itself. */
+    /** The latest authentication attempt of each channel. Guarded by the map itself. */
     private final Map<Channel, CompletableFuture<Void>> proofs = new WeakHashMap<>();
 
-    /** With a certificate of its own. */
+    /** Creates a client with a new self-signed certificate. */
     public PeerProver(ClusterSecret secret, String principal, SecureRandom random, Duration timeout) {
         this(PeerCredentials.of(secret, random), principal, random, timeout);
     }
 
     /**
-     * @param principal name of the caller, for the other side's logs and handlers, such as {@code g1/2} or {@code
-     *     admin}
-     * @param random source of nonces
-     * @param timeout for both steps together
+     * @param principal the caller's name for the server's logs and handlers, such as {@code g1/2} or {@code admin}
+     * @param random the source of nonces
+     * @param timeout the timeout for both authentication steps together
      */
     public PeerProver(PeerCredentials credentials, String principal, SecureRandom random, Duration timeout) {
         if (principal.length() > PeerAuthenticator.PRINCIPAL_CHARS_MAX) {
@@ -68,9 +67,9 @@ public final class PeerProver {
     }
 
     /**
-     * A channel to a listener that wants the proof, as {@link PeerEndpoints#channel} makes it, with TLS.
+     * Opens a TLS channel to a peer listener, with the settings of {@link PeerEndpoints#channel}.
      *
-     * @param inboundBytesMax largest message it takes
+     * @param inboundBytesMax the maximum size of a received message
      */
     public ManagedChannel connect(InetSocketAddress peer, int inboundBytesMax) {
         NettyChannelBuilder channel = PeerEndpoints.channel(peer, inboundBytesMax);
@@ -78,7 +77,7 @@ public final class PeerProver {
         return channel.build();
     }
 
-    /** Open connections show the new secret as well, before the other side forgets the old one. */
+    /** Authenticates the open connections with the new secret, before the servers remove the old secret. */
     private void proveAgain() {
         List<ManagedChannel> open = new ArrayList<>();
         synchronized (proofs) {
@@ -91,19 +90,19 @@ public final class PeerProver {
             });
         }
         open.forEach(channel -> {
-            // A connection that breaks meanwhile is proved again by those that use it.
+            // If the connection breaks meanwhile, its next call authenticates again.
             var unused = prove(channel);
         });
     }
 
     /**
-     * Proves the secret, after the server has proved that it knows it too.
+     * Authenticates with the cluster secret, after verifying that the server also knows the secret.
      *
-     * @return fails with a StatusRuntimeException: UNAUTHENTICATED if the secrets differ, whichever side notices
+     * @return a future that fails with status UNAUTHENTICATED if either side finds that the secrets differ
      */
     public CompletableFuture<Void> prove(Channel channel) {
         synchronized (proofs) {
-            // One at a time: two on one connection would spoil each other's challenge.
+            // Attempts run one at a time, because a second attempt would replace the challenge of the first.
             CompletableFuture<Void> before = proofs.getOrDefault(channel, CompletableFuture.completedFuture(null));
             CompletableFuture<Void> next =
                     before.handle((done, failure) -> channel).thenCompose(this::proveNow);
@@ -142,9 +141,9 @@ public final class PeerProver {
         }
         List<ByteString> proofs = new ArrayList<>(now.proofs(ProofRole.CLIENT, clientNonce, serverNonce, principal));
         AuthFinishRequest finish = AuthFinishRequest.newBuilder()
-                // The one that the server is known to have comes first: older ones read no other.
+                // The proof for the shared secret comes first, because older servers read only this field.
                 .setClientProof(proofs.remove(common))
-                // Servers take two at most; the newest stays when the others go.
+                // Servers accept at most two proofs. The newest secret is the one that outlasts a rotation.
                 .addAllMoreClientProofs(proofs.subList(Math.max(0, proofs.size() - 1), proofs.size()))
                 .build();
         OneAnswer<AuthFinishResponse> finished = new OneAnswer<>();
@@ -157,12 +156,12 @@ public final class PeerProver {
     }
 
     /**
-     * Makes a call, after the secret was proved if the channel has no connection; if it is refused with
-     * UNAUTHENTICATED, proves the secret and makes it once more. Such a refusal comes before any handler, so that the
-     * second call cannot be a repetition.
+     * Makes a call, and authenticates first if the channel is not connected. If the call fails with UNAUTHENTICATED,
+     * authenticates and retries once. The server returns that status before any handler runs, so the retry cannot
+     * create a duplicate.
      */
     public <T> CompletableFuture<T> call(Channel channel, Supplier<CompletableFuture<T>> call) {
-        // Little is taken of a caller that has proved nothing.
+        // The server accepts only a few bytes on an unauthenticated connection.
         return channel instanceof ManagedChannel managed && managed.getState(false) != ConnectivityState.READY
                 ? prove(channel).thenCompose(proved -> callOrProve(channel, call))
                 : callOrProve(channel, call);

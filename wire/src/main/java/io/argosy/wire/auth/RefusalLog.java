@@ -11,8 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs which callers were refused and why, at most once a second: a stranger that calls in a loop must not fill the
- * disk.
+ * Logs rejected peers with the reason, at most once a second, so that a caller in a retry loop cannot fill the disk.
  */
 final class RefusalLog {
 
@@ -24,14 +23,14 @@ final class RefusalLog {
     private long nextNanos;
     private long suppressed;
 
-    /** @param others hear of each refusal: address, empty if it is not known, and reason */
+    /** @param others called for every rejection with the address (empty if unknown) and the reason */
     RefusalLog(LongSupplier nanoClock, BiConsumer<String, String> others) {
         this.nanoClock = nanoClock;
         this.others = others;
         this.nextNanos = nanoClock.getAsLong();
     }
 
-    /** @param address null when the transport does not tell */
+    /** @param address the peer's address, or null if the transport does not provide it */
     void refused(@Nullable SocketAddress address, String reason) {
         others.accept(address instanceof InetSocketAddress from ? Addresses.text(from) : "", reason);
         write(address, reason);

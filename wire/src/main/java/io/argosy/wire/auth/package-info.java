@@ -1,8 +1,16 @@
 /**
- * Mutual proof of the cluster secret, once per TCP connection ({@code argosy/v1/auth.proto}). The server refuses every
- * other method with UNAUTHENTICATED until the proof was given; the client gives its own proof only to a server that has
- * given one. Both speak TLS meanwhile ({@code wire.tls}). Knows nothing of what is spoken afterwards. No threads of its
- * own.
+ * Mutual authentication with the cluster secret, once per TCP connection and over TLS ({@code argosy/v1/auth.proto}).
+ * {@link io.argosy.wire.auth.PeerAuthenticator} is the server side and {@link io.argosy.wire.auth.PeerProver} the
+ * client side. The package has no threads of its own.
+ *
+ * <p>A connection has these states:
+ * <ul>
+ *   <li>Unauthenticated: the server rejects all other RPCs with UNAUTHENTICATED. {@code Begin} leads to the next state.
+ *   <li>Challenged: the server has sent its own proof, which the client verifies before it calls {@code Finish}. A
+ *       valid client proof leads to the next state, and an invalid proof back to the first.
+ *   <li>Authenticated: all RPCs are served. The server closes the connection if a rotation removes the secrets that the
+ *       client proved.
+ * </ul>
  */
 @NullMarked
 package io.argosy.wire.auth;

@@ -7,7 +7,10 @@ import java.util.Optional;
 import net.jpountz.lz4.LZ4Exception;
 import net.jpountz.lz4.LZ4Factory;
 
-/** How the bodies of a batch are compressed, as one block. Codes are stored and never change meaning. */
+/**
+ * The compression codecs for the bodies of a batch, which are compressed as one block. The codes are stored and must
+ * never change.
+ */
 public enum BodyCodec {
     NONE(0) {
         @Override
@@ -68,7 +71,7 @@ public enum BodyCodec {
     }
 
     /**
-     * Plain Java, in memory that is checked: no library of its own to unpack, and no fast path that trusts its input.
+     * Holds the pure Java LZ4 implementation, which needs no native library and checks all bounds on untrusted input.
      */
     private static final class Lz4 {
         static final LZ4Factory FACTORY = LZ4Factory.safeInstance();
@@ -77,7 +80,7 @@ public enum BodyCodec {
     /** The only class that names the library, so that the other codecs load in a program that has excluded it. */
     private static final class Zstandard {
 
-        /** Zstandard's own default. */
+        /** The default compression level of Zstandard. */
         private static final int LEVEL = 3;
 
         static byte[] compress(byte[] source, int length) {
@@ -108,14 +111,14 @@ public enum BodyCodec {
         return code;
     }
 
-    /** The front of an array, which stays as it is; perhaps no shorter than before. */
+    /** Compresses the first {@code length} bytes without changing the source. The result is not always shorter. */
     abstract byte[] compress(byte[] source, int length);
 
     /**
-     * Decompresses.
+     * Decompresses a block.
      *
-     * @param openedBytes the length that the result must have; no more is ever written
-     * @return empty if it has another length
+     * @param openedBytes the expected decompressed size, which is never exceeded
+     * @return the bytes, or empty if the block is corrupt or has another size
      */
     abstract Optional<byte[]> open(byte[] compressed, int openedBytes);
 

@@ -5,8 +5,8 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
 /**
- * 64-bit hashes of byte ranges. Stored in the log and in the index, so the function never changes: eight bytes at a
- * time, big endian, through a finaliser with full avalanche; the length goes in last.
+ * Computes 64-bit hashes of byte ranges. The hashes are stored in the log and the index, so the function must never
+ * change. It mixes in eight big-endian bytes at a time with a full-avalanche finalizer, and the length last.
  */
 public final class BytesHash {
 
@@ -17,7 +17,7 @@ public final class BytesHash {
 
     private BytesHash() {}
 
-    /** Position and limit stay where they are; the byte order of the buffer must be big endian. */
+    /** Hashes a range of a big-endian buffer without changing the buffer's position or limit. */
     public static long hash(ByteBuffer bytes, int position, int length, long seed) {
         if (bytes.order() != ByteOrder.BIG_ENDIAN) {
             throw new IllegalArgumentException("byte order " + bytes.order());
@@ -48,12 +48,15 @@ public final class BytesHash {
         return z ^ (z >>> 31);
     }
 
-    /** Hash of a tag as the queue index keeps it; 0 stands for no tag. Equal hashes do not prove equal tags. */
+    /**
+     * Returns the hash of a tag as stored in the queue index, where 0 means no tag. Different tags can have the same
+     * hash.
+     */
     public static int ofTag(ByteBuffer bytes, int position, int length) {
         return length == 0 ? 0 : nonZero(hash(bytes, position, length, SEED_HIGH));
     }
 
-    /** As {@link #ofTag(ByteBuffer, int, int)}. */
+    /** Returns the same hash as {@link #ofTag(ByteBuffer, int, int)} for a tag given as a string. */
     public static int ofTag(String tag) {
         return tag.isEmpty() ? 0 : nonZero(hash(tag, SEED_HIGH));
     }

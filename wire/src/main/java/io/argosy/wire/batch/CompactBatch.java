@@ -6,29 +6,29 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * A view of one compact batch; layout: see the package. Opening one costs the same however many messages it has: {@link
- * #check} once at the door, {@link #of} wherever the bytes were checked before. Immutable.
+ * An immutable view of one encoded message batch; the package documentation describes the layout. Use {@link #check}
+ * once when a batch is received, and {@link #of}, which takes constant time, for bytes that were already validated.
  */
 public final class CompactBatch {
 
-    /** First byte; the code of a broker's command. */
+    /** The first byte of a batch, which is also its log command code. */
     public static final byte KIND = 6;
 
     public static final byte VERSION = 1;
 
-    /** Of batches with a flag that the first version lacks. Broker groups take them from feature level 9 on. */
+    /** The version of batches with due times or message groups. Broker groups accept it from feature level 9. */
     public static final byte VERSION_2 = 2;
 
-    /** The last message of a batch is due less than this after the first one. */
+    /** The exclusive limit on the difference between the earliest and the latest due time in a batch. */
     public static final int DUE_WITHIN_MILLIS = 1000;
 
-    /** In place of a time: the message waits for the end of its transaction. */
+    /** The due time that marks a half message, which stays pending until its transaction ends. */
     public static final long HALF = 0;
 
     public static final int HEADER_BYTES = 68;
     public static final int COUNT_MAX = 0xffff;
 
-    /** Of all bodies before compression: bounds what opening a batch takes. */
+    /** The maximum uncompressed size of all bodies, which bounds the memory needed to decompress a batch. */
     public static final int BODIES_BYTES_MAX = 16 << 20;
 
     static final int TIMESTAMP_AT = 2;
@@ -54,7 +54,7 @@ public final class CompactBatch {
     private static final int FLAGS_OF_VERSION_1 = FLAG_UNIFORM | FLAG_ATTRIBUTES;
     private static final int FLAGS_KNOWN = FLAGS_OF_VERSION_1 | FLAG_TIMES | FLAG_GROUPS;
 
-    /** Far beyond all that brokers take; sums with it cannot overflow. */
+    /** An upper bound on due times that prevents overflow. It is far above any time that brokers accept. */
     private static final long TIME_MAX_MILLIS = 1L << 60;
 
     private final ByteBuffer bytes;
@@ -68,11 +68,11 @@ public final class CompactBatch {
     }
 
     /**
-     * A batch whose bytes are known to be whole: from a log or from a server, which both have checksums of their own
-     * and took it from {@link #check}.
+     * Wraps a batch that passed {@link #check} earlier and has since been protected by checksums, such as a batch from
+     * the log or a server.
      *
-     * @param bytes position to limit; kept, must not change
-     * @throws IllegalArgumentException if the header cannot be that of a batch of a known version
+     * @param bytes the batch, from position to limit; not copied, and must not change
+     * @throws IllegalArgumentException if the header is invalid or has an unknown version
      */
     public static CompactBatch of(ByteBuffer bytes) {
         String problem = headerProblem(bytes);
@@ -82,19 +82,19 @@ public final class CompactBatch {
         return new CompactBatch(bytes);
     }
 
-    /** What {@link #check} found. */
+    /** The result of {@link #check}. */
     public sealed interface Checked {
 
         /**
-         * The checksum is right and all lengths add up. Attributes lie where they should; what they say is not checked.
-         * Nor is what compressed bodies open to.
+         * A batch with a correct checksum and consistent lengths. The contents of attributes and compressed bodies have
+         * not been validated.
          */
         record Sound(CompactBatch batch, int shortestBodyBytes, int longestBodyBytes) implements Checked {}
 
         record Broken(String problem) implements Checked {}
     }
 
-    /** Checks bytes from a caller that is not trusted; position to limit, kept. */
+    /** Validates a batch from an untrusted caller. The bytes from position to limit are used without copying. */
     public static Checked check(ByteBuffer bytes) {
         String problem = headerProblem(bytes);
         if (!problem.isEmpty()) {
@@ -107,7 +107,7 @@ public final class CompactBatch {
         return batch.checkMeta();
     }
 
-    /** How many messages a batch claims to have, before it is checked. */
+    /** Returns the message count in the header of a batch that has not been validated yet. */
     public static int claimedCount(byte[] bytes, int at, int sizeBytes) {
         return sizeBytes < HEADER_BYTES
                 ? 0
@@ -124,7 +124,7 @@ public final class CompactBatch {
         return sizeBytes >= HEADER_BYTES && bytes[at + 1] == VERSION;
     }
 
-    /** The producer that a batch claims to be of, before it is checked; 0 if it is of none. */
+    /** Returns the producer ID in the header of a batch that has not been validated yet, or 0 if there is none. */
     public static long claimedProducer(byte[] bytes, int at, int sizeBytes) {
         return sizeBytes < HEADER_BYTES ? 0 : ByteBuffer.wrap(bytes).getLong(at + PRODUCER_AT);
     }
@@ -174,7 +174,10 @@ public final class CompactBatch {
         return "";
     }
 
-    /** The lowest one that has these flags, which is the only one allowed: older readers open all that they can. */
+    /**
+     * Returns the lowest version that supports these flags. A batch must use that version, so that older readers can
+     * read as many batches as possible.
+     */
     static byte versionWith(int flags) {
         return (flags & ~FLAGS_OF_VERSION_1) == 0 ? VERSION : VERSION_2;
     }
@@ -187,7 +190,10 @@ public final class CompactBatch {
         return (int) crc.getValue();
     }
 
-    /** Walks over the lengths: every varint ends inside the section, and the sums are those that the header says. */
+    /**
+     * Validates the meta section: every varint must end inside the section, and the lengths must add up to the sizes in
+     * the header.
+     */
     private Checked checkMeta() {
         if (waits() && !hasSoundTimes()) {
             return new Checked.Broken(
@@ -237,12 +243,15 @@ public final class CompactBatch {
         return sound;
     }
 
-    /** Sets the leader's two fields in an array that no other thread reads yet; the checksum does not cover them. */
+    /**
+     * Sets the timestamp and topic ID in place, which the checksum does not cover. No other thread may be reading the
+     * array.
+     */
     public static void stamp(byte[] target, int batchAt, long timestampMillis, int topicId) {
         ByteBuffer.wrap(target).putLong(batchAt + TIMESTAMP_AT, timestampMillis).putInt(batchAt + TOPIC_ID_AT, topicId);
     }
 
-    /** What {@link #stamp} has set. */
+    /** Returns the topic ID that {@link #stamp} wrote. */
     public static int stampedTopicId(byte[] bytes, int batchAt) {
         return ByteBuffer.wrap(bytes).getInt(batchAt + TOPIC_ID_AT);
     }
@@ -263,7 +272,7 @@ public final class CompactBatch {
         return bytes.getInt(start + QUEUE_ID_AT);
     }
 
-    /** 0 if duplicates are not looked for. */
+    /** Returns the producer ID, or 0 if the batch is not deduplicated. */
     public long producer() {
         return bytes.getLong(start + PRODUCER_AT);
     }
@@ -280,7 +289,7 @@ public final class CompactBatch {
         return bytes.getInt(start + ID_SECONDS_AT);
     }
 
-    /** Of the first message. */
+    /** Returns the counter in the ID of the first message. */
     public int idCounter() {
         return bytes.getInt(start + ID_COUNTER_AT);
     }
@@ -293,12 +302,12 @@ public final class CompactBatch {
         return (bytes.get(start + FLAGS_AT) & FLAG_ATTRIBUTES) != 0;
     }
 
-    /** Whether its messages wait: all for their times, or all for the ends of their transactions. */
+    /** Returns whether the batch holds pending messages, which are either all delayed messages or all half messages. */
     public boolean waits() {
         return (bytes.get(start + FLAGS_AT) & FLAG_TIMES) != 0;
     }
 
-    /** When a message of a batch that {@link #waits} is due, in milliseconds since 1970; or {@link #HALF}. */
+    /** Returns the due time of a pending message in epoch milliseconds, or {@link #HALF} for a half message. */
     public long dueMillis(int ordinal) {
         long first = firstDueMillis();
         return first == HALF ? HALF : first + bytes.getChar(timesPosition() + ordinal * Character.BYTES);
@@ -308,14 +317,14 @@ public final class CompactBatch {
         return bytes.getLong(bodiesPosition() - Long.BYTES);
     }
 
-    /** Where meta ends, if there are no times. */
+    /** Returns the position of the due times, or the end of the meta section if the batch has none. */
     private int timesPosition() {
         return waits()
                 ? bodiesPosition() - Long.BYTES - (firstDueMillis() == HALF ? 0 : count() * Character.BYTES)
                 : bodiesPosition();
     }
 
-    /** A copy of the batch as one whose messages never waited, for consumers: they may not know times. */
+    /** Returns a copy without due times for delivery to consumers, which may not support that section. */
     public ByteBuffer withoutTimes() {
         int headBytes = timesPosition() - start;
         int flags = bytes.get(start + FLAGS_AT) & ~FLAG_TIMES;
@@ -327,7 +336,10 @@ public final class CompactBatch {
         return copy.putInt(CRC_AT, new CompactBatch(copy).crc());
     }
 
-    /** Whether its messages have message groups, among their attributes: all of a batch do, or none. */
+    /**
+     * Returns whether the messages have message groups. Either all messages of a batch have a message group, or none
+     * does.
+     */
     public boolean hasGroups() {
         return (bytes.get(start + FLAGS_AT) & FLAG_GROUPS) != 0;
     }
@@ -340,22 +352,22 @@ public final class CompactBatch {
         return BodyCodec.ofCode(bytes.get(start + CODEC_AT)).orElseThrow();
     }
 
-    /** Of all bodies, before compression. */
+    /** Returns the uncompressed size of all bodies. */
     public int bodiesBytes() {
         return bytes.getInt(start + BODIES_BYTES_AT);
     }
 
-    /** Of lengths, attributes and all else between header and bodies. */
+    /** Returns the size of the meta section, which is everything between the header and the bodies. */
     public int metaBytes() {
         return bytes.getInt(start + META_BYTES_AT);
     }
 
-    /** Of the whole batch. */
+    /** Returns the size of the whole encoded batch. */
     public int sizeBytes() {
         return end - start;
     }
 
-    /** All bytes of the batch; positions of a {@link CompactCursor} count in this buffer. */
+    /** Returns the encoded batch. The attribute positions of a {@link CompactCursor} refer to this buffer. */
     public ByteBuffer bytes() {
         return bytes.duplicate();
     }
@@ -368,7 +380,7 @@ public final class CompactBatch {
         return start + HEADER_BYTES + bytes.getInt(start + META_BYTES_AT);
     }
 
-    /** Name of the host that made the messages, perhaps empty. */
+    /** Returns the producer's host name, which can be empty. */
     public String bornHost() {
         VarintReader meta = new VarintReader(bytes, metaPosition(), bodiesPosition());
         byte[] text = new byte[meta.next()];
@@ -376,15 +388,15 @@ public final class CompactBatch {
         return new String(text, StandardCharsets.UTF_8);
     }
 
-    /** The bodies as they were sent, compressed or not. */
+    /** Returns the bodies as the producer sent them, possibly compressed. */
     private ByteBuffer storedBodies() {
         return bytes.slice(bodiesPosition(), end - bodiesPosition());
     }
 
     /**
-     * The bodies back to back; a view if they are not compressed.
+     * Returns the concatenated, decompressed bodies. Uncompressed bodies are not copied.
      *
-     * @return empty if they cannot be decompressed: the producer compressed them wrongly, and no consumer can read them
+     * @return the bodies, or empty if the producer's compressed data is invalid
      */
     public Optional<ByteBuffer> openBodies() {
         ByteBuffer stored = storedBodies();
@@ -396,12 +408,12 @@ public final class CompactBatch {
         return codec().open(compressed, bodiesBytes()).map(ByteBuffer::wrap);
     }
 
-    /** Steps over the messages, from the first one. */
+    /** Returns a cursor positioned before the first message. */
     public CompactCursor cursor() {
         return new CompactCursor(this);
     }
 
-    /** Writes the id of a message, {@link MessageIds#LENGTH} ASCII characters. */
+    /** Writes the ID of a message as {@link MessageIds#LENGTH} ASCII characters. */
     public void writeMessageId(int ordinal, byte[] target, int at) {
         MessageIds.write(producer(), idSeconds(), idCounter() + ordinal, target, at);
     }

@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * Collects messages for one queue. Bodies are copied once, into an array that the caller gives and gets back; nothing
- * is kept per message that has no attributes. Not thread-safe.
+ * Builds a {@link CompactBatch} for one queue. Bodies are copied once, into an array that the caller provides and can
+ * reuse. Messages without attributes cause no per-message allocation. Not thread-safe.
  */
 public final class CompactBatchBuilder {
 
@@ -28,12 +28,12 @@ public final class CompactBatchBuilder {
     private int bodiesBytes;
     private int count;
 
-    /** Length of all bodies so far; -1 once they differ. */
+    /** The common length of all bodies, or -1 before the first message. Unused once the lengths differ. */
     private int uniformLength = -1;
 
     private boolean differ;
 
-    /** Varints; only kept once they differ. */
+    /** The body lengths as varints, recorded only once they differ. */
     private final Bytes lengths = new Bytes();
 
     private final Bytes attributes = new Bytes();
@@ -43,8 +43,8 @@ public final class CompactBatchBuilder {
     private final DueTimes times = new DueTimes();
 
     /**
-     * @param bodies where bodies go; replaced by a longer one when it is full
-     * @param bornHost name of this host, perhaps empty
+     * @param bodies the buffer for the bodies, which is replaced by a larger array when it is full
+     * @param bornHost the name of this host, which can be empty
      */
     public CompactBatchBuilder(byte[] bodies, String bornHost) {
         this.bodies = bodies;
@@ -62,12 +62,12 @@ public final class CompactBatchBuilder {
         }
     }
 
-    /** Adds a message. */
+    /** Adds a message without a message group. */
     public void add(ByteBuffer body, Optional<String> tag, Collection<String> keys, Map<String, String> properties) {
         add(body, tag, keys, properties, Optional.empty());
     }
 
-    /** Adds a message. All of a batch must have a message group, or none. */
+    /** Adds a message. Either all messages of a batch must have a message group, or none. */
     public void add(
             ByteBuffer body,
             Optional<String> tag,
@@ -110,15 +110,18 @@ public final class CompactBatchBuilder {
         attributes.section(system);
     }
 
-    /** Whether a message that is due then can be added: all of a batch are half messages, or due at about one time. */
+    /**
+     * Returns whether a message with this due time can be added. A batch holds only half messages, or only messages due
+     * within one second of each other.
+     */
     public boolean takesDue(long millis) {
         return times.takes(millis);
     }
 
     /**
-     * The message that was added last waits. All of a batch do, or none.
+     * Sets the due time of the last added message. Either all messages of a batch must have a due time, or none.
      *
-     * @param millis when it is due, since 1970; or {@link CompactBatch#HALF}
+     * @param millis the due time in epoch milliseconds, or {@link CompactBatch#HALF}
      */
     public void due(long millis) {
         times.add(millis);
@@ -128,7 +131,7 @@ public final class CompactBatchBuilder {
         return times.count() > 0;
     }
 
-    /** What {@link #due} was told of a message. */
+    /** Returns the time that was passed to {@link #due} for a message. */
     public long dueMillis(int ordinal) {
         return times.get(ordinal);
     }
@@ -163,12 +166,12 @@ public final class CompactBatchBuilder {
         return count;
     }
 
-    /** The array that bodies are in; not a copy. A sealed batch reads it unless it was compressed. */
+    /** Returns the backing array of the bodies. A sealed batch still uses this array unless it was compressed. */
     public byte[] array() {
         return bodies;
     }
 
-    /** About what the batch takes on the wire; exact except for the lengths that precede sections. */
+    /** Returns the uncompressed size of the encoded batch, excluding the length prefixes of its sections. */
     public int sizeBytes() {
         return CompactBatch.HEADER_BYTES
                 + bornHost.length
@@ -179,23 +182,24 @@ public final class CompactBatchBuilder {
     }
 
     /**
-     * What is known when the batch leaves.
+     * The header fields that are known only when the batch is sent.
      *
-     * @param producer random per producer; 0 if duplicates are not to be looked for
-     * @param sequence of this batch among the producer's batches for this queue, from 1
-     * @param idSeconds {@link MessageIds#seconds}
-     * @param idCounter of the first message; the others follow
+     * @param producer the random producer ID, or 0 to disable deduplication
+     * @param sequence the sequence number among the producer's batches for this queue, starting at 1
+     * @param idSeconds the time part of the message IDs; see {@link MessageIds#seconds}
+     * @param idCounter the counter in the first message's ID, which increases by one for each message
      */
     public record Labels(int queueId, long producer, long sequence, long bornMillis, int idSeconds, int idCounter) {}
 
-    /** The batch as it is; nothing may be added any more. */
+    /** Encodes the batch without compression. No message may be added afterward. */
     public Sealed seal(Labels labels) {
         return seal(labels, BodyCodec.NONE);
     }
 
     /**
-     * The batch, with its bodies compressed if that makes them shorter and they do not wait: those are read one at a
-     * time. Nothing may be added any more; it may be sealed again with other labels.
+     * Encodes the batch, and compresses the bodies if that makes them smaller. Pending messages are never compressed,
+     * because they are read individually. No message may be added afterward, but the batch can be sealed again with
+     * other header fields.
      */
     public Sealed seal(Labels labels, BodyCodec wanted) {
         if (count == 0) {
@@ -259,7 +263,7 @@ public final class CompactBatchBuilder {
         return new Sealed(head.bytes, stored, storedBytes);
     }
 
-    /** A finished batch in two pieces, so that the bodies are not copied: the head, and then the bodies. */
+    /** An encoded batch. The head and the bodies are separate arrays, which avoids copying the bodies. */
     public static final class Sealed {
 
         private final byte[] head;
@@ -272,12 +276,12 @@ public final class CompactBatchBuilder {
             this.bodiesBytes = bodiesBytes;
         }
 
-        /** Header and meta; not a copy. */
+        /** Returns the header and the meta section, without copying. */
         public byte[] head() {
             return head;
         }
 
-        /** The array that holds the bodies at its front, compressed or not; not a copy. */
+        /** Returns the array that starts with the possibly compressed bodies, without copying. */
         public byte[] bodies() {
             return bodies;
         }
@@ -290,7 +294,7 @@ public final class CompactBatchBuilder {
             return head.length + bodiesBytes;
         }
 
-        /** A copy in one piece. */
+        /** Copies the batch into one buffer. */
         public ByteBuffer toByteBuffer() {
             return ByteBuffer.allocate(sizeBytes())
                     .put(head)
@@ -299,7 +303,7 @@ public final class CompactBatchBuilder {
         }
     }
 
-    /** Bytes that grow, and protobuf's way to write lengths and texts. */
+    /** A growable byte array that writes varints and strings in protobuf encoding. */
     private static final class Bytes {
 
         private byte[] bytes;

@@ -3,8 +3,8 @@ package io.argosy.wire.batch;
 import java.nio.ByteBuffer;
 
 /**
- * The messages of one batch, one after the other. Body positions count in {@link CompactBatch#openBodies}, positions of
- * attributes in {@link CompactBatch#bytes}. Not thread-safe.
+ * Iterates over the messages of a batch. Body positions refer to {@link CompactBatch#openBodies}, and attribute
+ * positions to {@link CompactBatch#bytes}. Not thread-safe.
  */
 public final class CompactCursor {
 
@@ -49,12 +49,12 @@ public final class CompactCursor {
         systemLength = other.systemLength;
     }
 
-    /** Another one at the same message, which moves by itself. */
+    /** Returns an independent cursor at the same message. */
     public CompactCursor copy() {
         return new CompactCursor(this);
     }
 
-    /** Steps to the next message; false after the last one. */
+    /** Advances to the next message, and returns false if there is none. */
     public boolean next() {
         if (ordinal + 1 >= count) {
             return false;
@@ -74,9 +74,9 @@ public final class CompactCursor {
     }
 
     /**
-     * Steps to a message that was not reached yet.
+     * Advances to the message with the given index.
      *
-     * @throws IllegalArgumentException if it was, or if there is none of this ordinal
+     * @throws IllegalArgumentException if the cursor has already passed that message, or the index is out of range
      */
     public void moveTo(int target) {
         if (target < ordinal || target < 0 || target >= count) {
@@ -93,7 +93,7 @@ public final class CompactCursor {
         }
     }
 
-    /** Of the message in its batch, from 0. */
+    /** Returns the zero-based index of the current message in its batch. */
     public int ordinal() {
         return ordinal;
     }
@@ -106,7 +106,7 @@ public final class CompactCursor {
         return bodyLength;
     }
 
-    /** Where the entries of user_properties begin; meaningless if their length is 0. */
+    /** Returns the position of the {@code user_properties} entries, which is undefined if their length is 0. */
     public int propertiesPosition() {
         return propertiesPosition;
     }
@@ -115,7 +115,10 @@ public final class CompactCursor {
         return propertiesLength;
     }
 
-    /** Where the fields tag, keys and message_group begin; meaningless if their length is 0. */
+    /**
+     * Returns the position of the {@code tag}, {@code keys} and {@code message_group} fields, which is undefined if
+     * their length is 0.
+     */
     public int systemPosition() {
         return systemPosition;
     }

@@ -5,12 +5,12 @@ import static io.argosy.wire.batch.CompactBatch.HALF;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** Collects the times of a batch whose messages wait; layout: see the package. Not thread-safe. */
+/** Collects and encodes the due times of a batch of delayed or half messages. Not thread-safe. */
 final class DueTimes {
 
     private static final long[] NONE = new long[0];
 
-    /** Stays empty for half messages. */
+    /** The due time of each delayed message. Stays empty for half messages. */
     private long[] millis = NONE;
 
     private int count;

@@ -5,26 +5,26 @@ import io.argosy.proto.v2.SendMessageResponse;
 import java.util.List;
 
 /**
- * Which queue of a broker group a message group belongs to: its {@link BytesHash#ofTag hash}, unsigned, modulo the
- * number of queues that the topic spreads its groups over. That may be fewer than it has.
+ * Maps a message group to a queue: the group's unsigned {@link BytesHash#ofTag hash}, modulo the number of queues that
+ * the topic uses for message groups in this broker group. That number can be lower than the topic's queue count.
  *
- * <p>A leader that takes message groups in compact batches tells this number in each answer to SendMessage for a topic
- * of type FIFO, in a field that the protocol does not have. So a producer begins with single messages, and never sends
- * a server what that cannot read.
+ * <p>A leader that accepts message groups in compact batches reports the number in an extension field of each
+ * SendMessage response for a FIFO topic. A producer therefore starts with single messages, and never sends a batch that
+ * the server cannot read.
  */
 public final class GroupQueues {
 
-    /** Of SendMessageResponse; a varint. */
+    /** The number of the varint extension field in {@code SendMessageResponse}. */
     public static final int FIELD = 1001;
 
     private GroupQueues() {}
 
-    /** @param queues over which groups are spread, above 0 */
+    /** @param queues the number of queues used for message groups; must be positive */
     public static int queueOf(int groupHash, int queues) {
         return Integer.remainderUnsigned(groupHash, queues);
     }
 
-    /** Over how many queues groups are spread; 0 if the answer does not tell. */
+    /** Returns the number of queues used for message groups, or 0 if the response does not report it. */
     public static int toldBy(SendMessageResponse answer) {
         UnknownFieldSet.Field field = answer.getUnknownFields().getField(FIELD);
         List<Long> told = field.getVarintList();

@@ -4,13 +4,13 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 
 /**
- * Message ids of the official shape: 34 upper-case hex digits of version 1, 6 bytes of origin, 2 bytes of process, 4
- * bytes of seconds since 2021 and 4 bytes of sequence. Where the official clients put the network card's address and
- * the process id, which are the same in many containers, Argosy's have 8 random bytes: the producer.
+ * Encodes message IDs in RocketMQ's format: 34 uppercase hex digits for the version (1), 6 bytes of origin, 2 bytes of
+ * process, 4 bytes of seconds since 2021 and 4 bytes of sequence. RocketMQ's clients use the MAC address and process
+ * ID, which are equal in many containers. Argosy uses the 8-byte random producer ID instead.
  */
 public final class MessageIds {
 
-    /** Characters of an id. */
+    /** The number of characters in a message ID. */
     public static final int LENGTH = 34;
 
     private static final long EPOCH_SECONDS =
@@ -19,12 +19,12 @@ public final class MessageIds {
 
     private MessageIds() {}
 
-    /** The seconds in ids that are made now. */
+    /** Converts epoch milliseconds to the seconds field of a message ID. */
     public static int seconds(long epochMillis) {
         return (int) (Math.floorDiv(epochMillis, 1000L) - EPOCH_SECONDS);
     }
 
-    /** When an id with these seconds was made, by the clock of its client; in milliseconds since 1970. */
+    /** Converts the seconds field of a message ID, which comes from the client's clock, to epoch milliseconds. */
     public static long madeAtMillis(int seconds) {
         return (EPOCH_SECONDS + Integer.toUnsignedLong(seconds)) * 1000;
     }

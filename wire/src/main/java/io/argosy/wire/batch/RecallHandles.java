@@ -7,9 +7,10 @@ import java.util.Base64;
 import java.util.zip.CRC32C;
 
 /**
- * The name of a message that waits, as text: base64 for addresses of version (1), topic id (4), time (8), ticket (8),
- * length of the broker group's name (1), that name, the message id, and a checksum (4). Brokers write it for a message
- * that came alone; for one of a compact batch the client does, when it is asked for it.
+ * Encodes recall handles, which identify a delayed message for cancellation. A handle is the URL-safe Base64 of these
+ * fields, with sizes in bytes: version (1), topic ID (4), due time (8), ticket (8), length of the broker group name
+ * (1), that name, the message ID and a checksum (4). The broker creates the handle of a single message, and the client
+ * creates the handles of batched messages on demand.
  */
 public final class RecallHandles {
 
@@ -19,7 +20,7 @@ public final class RecallHandles {
 
     private RecallHandles() {}
 
-    /** The ticket in a handle that a broker has written. */
+    /** Returns the ticket in a handle that a broker created. */
     public static long ticket(String text) {
         return ByteBuffer.wrap(Base64.getUrlDecoder().decode(text)).getLong(TICKET_POSITION);
     }
@@ -40,7 +41,7 @@ public final class RecallHandles {
                 .encodeToString(bytes.putInt(checksum(bytes.array())).array());
     }
 
-    /** Of all but the last four bytes. */
+    /** Returns the CRC-32C of all but the last four bytes. */
     public static int checksum(byte[] bytes) {
         CRC32C crc = new CRC32C();
         crc.update(bytes, 0, bytes.length - 4);

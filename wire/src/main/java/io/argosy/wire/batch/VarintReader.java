@@ -2,7 +2,10 @@ package io.argosy.wire.batch;
 
 import java.nio.ByteBuffer;
 
-/** Reads lengths from a range; once something is wrong, {@link #broken} stays and all further lengths are 0. */
+/**
+ * Reads varint lengths from a byte range. After the first error, {@link #broken} stays true, and the values read are
+ * meaningless.
+ */
 final class VarintReader {
 
     private static final int BITS_MAX = 31;
@@ -24,7 +27,7 @@ final class VarintReader {
         return copy;
     }
 
-    /** A number from 0 to 2^31 - 1. */
+    /** Reads a number from 0 to 2^31 - 1, or returns 0 after marking the input as malformed. */
     int next() {
         int value = 0;
         for (int shift = 0; shift < BITS_MAX && at < end; shift += 7) {
@@ -48,7 +51,7 @@ final class VarintReader {
         }
     }
 
-    /** Where a section of this length ends that begins here. */
+    /** Returns the end of a section of the given length that starts at the current position. */
     int section(int lengthBytes) {
         if (broken || lengthBytes > end - at) {
             broken = true;

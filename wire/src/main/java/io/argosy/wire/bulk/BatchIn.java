@@ -7,11 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A ProduceRequest as a broker reads it: the batches stay in the array that they came in, which is the receiver's own.
+ * A {@code ProduceRequest} as the broker decodes it. The batches stay in the request's byte array, which the receiver
+ * owns.
  */
 public final class BatchIn {
 
-    /** In one request. */
+    /** The maximum number of batches in one request. */
     public static final int BATCHES_MAX = 1024;
 
     private final byte[] bytes;
@@ -19,7 +20,7 @@ public final class BatchIn {
     private final String topic;
     private final List<Place> batches;
 
-    /** Where a batch lies in {@link #bytes}. */
+    /** The position and size of a batch in {@link #bytes}. */
     public record Place(int at, int sizeBytes) {}
 
     private BatchIn(byte[] bytes, long correlation, String topic, List<Place> batches) {
@@ -29,7 +30,7 @@ public final class BatchIn {
         this.batches = batches;
     }
 
-    /** Of the first batch; the others count on from it. */
+    /** Returns the correlation ID of the first batch. The other batches have consecutive IDs. */
     public long correlation() {
         return correlation;
     }
@@ -38,12 +39,12 @@ public final class BatchIn {
         return topic;
     }
 
-    /** The whole request; not a copy. */
+    /** Returns the whole encoded request, without copying. */
     public byte[] bytes() {
         return bytes;
     }
 
-    /** In the order in which they are to be stored. */
+    /** Returns the batches in the order in which they must be stored. */
     public List<Place> batches() {
         return batches;
     }

@@ -13,8 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A ProduceRequest as a client writes it: from the batches' own arrays straight into the network's buffers. Once gRPC
- * has taken it ({@code sendMessage} has returned) the arrays are not read any more.
+ * A {@code ProduceRequest} as the client encodes it, written directly from the batches' arrays into the network
+ * buffers. The arrays can be reused once gRPC's {@code sendMessage} has returned.
  */
 public final class BatchOut {
 
@@ -22,10 +22,10 @@ public final class BatchOut {
     private final List<Part> parts;
     private final int sizeBytes;
 
-    @SuppressWarnings("ArrayRecordComponent") // written once, never compared
+    @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
     private record Part(byte[] head, Sealed batch) {}
 
-    /** @param correlation of the first batch; the others count on from it */
+    /** @param correlation the correlation ID of the first batch; the other batches have consecutive IDs */
     public BatchOut(long correlation, String topic, List<Sealed> batches) {
         byte[] name = topic.getBytes(StandardCharsets.UTF_8);
         this.head = written(

@@ -5,17 +5,17 @@ import io.argosy.proto.v1.ProduceResponse;
 import io.argosy.wire.grpc.IncomingMarshaller;
 import io.grpc.MethodDescriptor;
 
-/** The methods of the bulk plane with the marshallers of either side. */
+/** The gRPC method descriptors of the {@code Bulk} streaming service, with custom marshallers for each side. */
 public final class BulkMethods {
 
-    /** As a client calls it. */
+    /** The client's descriptor of the {@code Produce} method. */
     public static final MethodDescriptor<BatchOut, ProduceResponse> PRODUCE_CLIENT =
             BulkGrpc.getProduceMethod().toBuilder(
                             new BatchOut.Marshaller(),
                             BulkGrpc.getProduceMethod().getResponseMarshaller())
                     .build();
 
-    /** As a broker serves it. */
+    /** The broker's descriptor of the {@code Produce} method. */
     public static final MethodDescriptor<BatchIn, ProduceResponse> PRODUCE_SERVER =
             BulkGrpc.getProduceMethod().toBuilder(
                             new IncomingMarshaller<>(BatchIn::read),

@@ -1,6 +1,6 @@
 /**
- * The bulk plane's messages, read and written by hand: a batch is copied once, from or to the network's buffers. What
- * is on the wire is {@code argosy/v1/bulk.proto}.
+ * Hand-written codecs for the produce requests of {@code argosy/v1/bulk.proto}. They copy each batch only once, to or
+ * from the network buffers.
  */
 @NullMarked
 package io.argosy.wire.bulk;

@@ -12,9 +12,8 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * Parses a message over one array that holds its bytes: every {@code ByteString} in the message is a view of that
- * array, so that a payload is copied once, from the network buffer. The price: the smallest field kept alive keeps the
- * whole array alive.
+ * Parses a protobuf message so that every {@code ByteString} in it is a view of one shared array. A payload is then
+ * copied only once, from the network buffer. In exchange, retaining any such field retains the whole array.
  */
 public final class AliasingMarshaller<T extends Message> implements MethodDescriptor.PrototypeMarshaller<T> {
 
@@ -32,10 +31,10 @@ public final class AliasingMarshaller<T extends Message> implements MethodDescri
     }
 
     @Override
-    @SuppressWarnings("unchecked") // The prototype's parser makes messages of the prototype's class.
+    @SuppressWarnings("unchecked") // The prototype's parser returns messages of the prototype's class.
     public T parse(InputStream stream) {
         try {
-            // Protobuf makes views only of bytes that it knows will not change.
+            // Protobuf aliases only input that it knows to be immutable.
             CodedInputStream in =
                     UnsafeByteOperations.unsafeWrap(readFully(stream)).newCodedInput();
             in.enableAliasing(true);
@@ -55,7 +54,7 @@ public final class AliasingMarshaller<T extends Message> implements MethodDescri
         }
     }
 
-    /** All bytes of a message in one array, copied once if gRPC knows their number. */
+    /** Reads a whole message into an array, with a single copy if gRPC knows its length. */
     public static byte[] readFully(InputStream stream) throws IOException {
         if (!(stream instanceof KnownLength)) {
             return stream.readAllBytes();

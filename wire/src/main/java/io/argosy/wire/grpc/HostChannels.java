@@ -18,9 +18,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Channels to hosts by name. Container tools make names with an underscore, such as {@code my_project_broker_1}. The
- * system finds them, but gRPC refuses them, because the rules for names of hosts have no such letter. For these the
- * name is looked up here.
+ * Creates gRPC channels to host names, including names with an underscore. Container tools generate names such as
+ * {@code my_project_broker_1}, which the operating system resolves but gRPC rejects as invalid. This class resolves
+ * such names itself.
  */
 public final class HostChannels {
 
@@ -32,7 +32,7 @@ public final class HostChannels {
 
     private HostChannels() {}
 
-    /** @param host a name or an address; looked up again when the connection was lost */
+    /** @param host a host name or IP address; a name is resolved again after a lost connection */
     public static NettyChannelBuilder to(String host, int port) {
         return host.indexOf('_') < 0 ? NettyChannelBuilder.forAddress(host, port) : to(SCHEME, host, port);
     }
@@ -41,12 +41,12 @@ public final class HostChannels {
         return NettyChannelBuilder.forTarget(scheme + ":///" + host + ":" + port);
     }
 
-    /** Finds the addresses of a name; may take long. */
+    /** Resolves a host name to its addresses, and may block. */
     interface Lookup {
         InetAddress[] find(String host) throws UnknownHostException;
     }
 
-    /** For targets such as {@code scheme:///my_host:8081}. */
+    /** Provides name resolvers for targets such as {@code scheme:///my_host:8081}. */
     static final class Resolvers extends NameResolverProvider {
 
         private final String scheme;
@@ -62,7 +62,7 @@ public final class HostChannels {
             return true;
         }
 
-        /** The lowest one: only targets that name this scheme are resolved here. */
+        /** Returns the lowest priority, so that this provider resolves only targets that name its scheme. */
         @Override
         protected int priority() {
             return 0;
@@ -85,7 +85,7 @@ public final class HostChannels {
         }
     }
 
-    /** All but the lookup itself happens in the channel's context. */
+    /** Resolves one host name. Everything except the blocking lookup runs in the channel's synchronization context. */
     private static final class Resolver extends NameResolver {
 
         private static final long AGAIN_SECONDS = 1;
@@ -107,7 +107,7 @@ public final class HostChannels {
             this.context = args.getSynchronizationContext();
         }
 
-        /** Without the port: of a name with an underscore, gRPC would take that for a part of the host. */
+        /** Omits the port, which gRPC would treat as part of a host name that has an underscore. */
         @Override
         public String getServiceAuthority() {
             return host;

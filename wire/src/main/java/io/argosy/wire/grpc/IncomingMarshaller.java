@@ -5,12 +5,12 @@ import io.grpc.Status;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** Reads messages that this side only receives, from the one array that their bytes were copied to. */
+/** A receive-only gRPC marshaller that copies each message into one array and passes the array to a custom parser. */
 public final class IncomingMarshaller<T> implements MethodDescriptor.Marshaller<T> {
 
     private final Parser<T> parser;
 
-    /** The array is the message's own. */
+    /** Parses a message from an array, and may keep the array. */
     public interface Parser<T> {
         T parse(byte[] bytes) throws IOException;
     }

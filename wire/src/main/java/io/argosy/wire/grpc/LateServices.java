@@ -8,8 +8,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Services that join a listener after its start: what they need may itself need the listener. Until then their methods
- * are unimplemented.
+ * A registry for gRPC services that are added after the listener has started, because their dependencies need the
+ * listener. Until a service is added, its methods return UNIMPLEMENTED.
  */
 public final class LateServices extends HandlerRegistry {
 

@@ -4,12 +4,15 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 
-/** The one answer of a unary call as a future, which completes on a network thread. */
+/** Exposes the response of a unary gRPC call as a future, which completes on a network thread. */
 public final class OneAnswer<T> implements StreamObserver<T> {
 
     private final CompletableFuture<T> future = new CompletableFuture<>();
 
-    /** Fails with the call's {@link io.grpc.StatusRuntimeException}, also if the call ended without an answer. */
+    /**
+     * Returns the future response. It fails with a {@link io.grpc.StatusRuntimeException} if the call fails or ends
+     * without a response.
+     */
     public CompletableFuture<T> future() {
         return future;
     }

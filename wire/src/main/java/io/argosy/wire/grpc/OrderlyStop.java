@@ -4,15 +4,17 @@ import io.grpc.Server;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** How a listener ends: no new calls, some time for those under way, then the connections are cut. */
+/**
+ * Shuts down a gRPC server gracefully: rejects new calls, waits for in-flight calls, and then closes the connections.
+ */
 public final class OrderlyStop {
 
     private OrderlyStop() {}
 
     /**
-     * Returns when the listener has ended, or was told to after the grace.
+     * Returns when the server has terminated, or after forcing its shutdown at the end of the grace period.
      *
-     * @param grace for calls under way
+     * @param grace the time to wait for in-flight calls
      */
     public static void stop(Server server, Duration grace) {
         server.shutdown();

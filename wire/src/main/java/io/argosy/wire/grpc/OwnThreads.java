@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the unary calls of a service on a few threads of its own. All connections of a process share their network
- * threads, so that a call that reads the disk there would hold up heartbeats, votes and entries of the log.
+ * Runs the unary calls of a gRPC service on a dedicated, bounded thread pool. All connections of a process share the
+ * network threads, so disk I/O on those threads would delay Raft heartbeats, votes and replication.
  */
 public final class OwnThreads implements ServerInterceptor, AutoCloseable {
 
@@ -34,7 +34,7 @@ public final class OwnThreads implements ServerInterceptor, AutoCloseable {
 
     private static final Context.Key<String> CALLER = Context.key("argosy-caller-of-threads");
 
-    /** What one caller has under way, and what waits for that. Guarded by the map of them. */
+    /** The running and queued calls of one caller. Guarded by {@code shares}. */
     private static final class Share {
         private final Deque<Runnable> waiting = new ArrayDeque<>();
         private int running;
@@ -47,8 +47,8 @@ public final class OwnThreads implements ServerInterceptor, AutoCloseable {
     private final String refusal;
 
     /**
-     * @param name of the threads, which are numbered
-     * @param waitingMax calls beyond those that are under way; more are refused
+     * @param name the prefix of the thread names
+     * @param waitingMax the maximum number of queued calls; further calls are rejected
      */
     public OwnThreads(String name, int count, int waitingMax) {
         this.waitingMax = waitingMax;
@@ -66,8 +66,8 @@ public final class OwnThreads implements ServerInterceptor, AutoCloseable {
     }
 
     /**
-     * For calls of one of many callers: they get half of the threads at most, and more of them wait behind those of
-     * others. So its long calls keep no other waiting.
+     * Returns a context that attributes calls to the given caller. One caller can use at most half of the threads, and
+     * its further calls queue behind those of other callers, so that its slow calls cannot starve them.
      */
     public static Context inShareOf(String caller, Context context) {
         return context.withValue(CALLER, caller);
@@ -81,7 +81,7 @@ public final class OwnThreads implements ServerInterceptor, AutoCloseable {
                     "not for streams: " + call.getMethodDescriptor().getFullMethodName());
         }
         return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
-            /** The request is here, and its handler would begin now. */
+            /** Moves the handler to the pool when the request is complete, which is when gRPC would run it. */
             @Override
             public void onHalfClose() {
                 try {
@@ -128,18 +128,18 @@ public final class OwnThreads implements ServerInterceptor, AutoCloseable {
         } finally {
             end(caller).ifPresent(next -> {
                 try {
-                    // Behind those of others.
+                    // The caller's next task queues behind the tasks of other callers.
                     threads.execute(() -> run(caller, next));
                 } catch (RejectedExecutionException e) {
                     if (!threads.isShutdown()) {
-                        run(caller, next); // Too many others wait.
+                        run(caller, next); // The shared queue is full.
                     }
                 }
             });
         }
     }
 
-    /** One call of the caller has ended: returns the next one, which takes its place. */
+    /** Records that a task of the caller has ended, and returns the caller's next queued task. */
     private Optional<Runnable> end(String caller) {
         synchronized (shares) {
             Share own = shares.get(caller);
@@ -156,7 +156,7 @@ public final class OwnThreads implements ServerInterceptor, AutoCloseable {
 
     private static void serve(ServerCall<?, ?> call, Runnable handler) {
         if (call.isCancelled()) {
-            return; // The caller has given up while the call waited.
+            return; // The call was canceled while it was queued.
         }
         try {
             handler.run();
@@ -176,7 +176,7 @@ public final class OwnThreads implements ServerInterceptor, AutoCloseable {
         }
     }
 
-    /** Calls that wait are not served any more. */
+    /** Stops the threads and drops the queued calls. */
     @Override
     public void close() {
         threads.shutdownNow();

@@ -15,29 +15,29 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Listeners and channels between processes of one cluster: direct executor, large windows, plaintext until
- * {@code wire.auth} adds TLS.
+ * Configures the gRPC listeners and channels between the processes of a cluster, with a direct executor and large
+ * flow-control windows. They use plaintext until {@code wire.auth} adds TLS.
  */
 public final class PeerEndpoints {
 
-    /** One connection's receive window; with it a pair of peers fills any local network. */
+    /** The receive window of one connection, large enough for two peers to saturate a local network. */
     public static final int FLOW_CONTROL_WINDOW_BYTES = 8 << 20;
 
     private static final long KEEP_ALIVE_SECONDS = 10;
 
     /**
-     * Half of what our clients take: a server counts the pings that come early by its own clock, and ends the
-     * connection at the third. Clocks of two machines never run equally fast.
+     * The minimum ping interval that a server permits, which is half of the clients' interval to allow for clock drift.
+     * A gRPC server closes a connection after the third early ping.
      */
     public static final long PERMITTED_PING_SECONDS = KEEP_ALIVE_SECONDS / 2;
 
     private PeerEndpoints() {}
 
     /**
-     * A listener; put it under guard and add services, then build it. Handlers run on network threads and must not
-     * block.
+     * Returns a builder for a listener, to which the caller adds authentication and services. Handlers run on network
+     * threads and must not block.
      *
-     * @param inboundBytesMax largest message it takes
+     * @param inboundBytesMax the maximum size of a received message
      */
     public static NettyServerBuilder listener(InetSocketAddress listen, int inboundBytesMax) {
         return NetworkBuffers.configure(NettyServerBuilder.forAddress(listen))
@@ -51,13 +51,13 @@ public final class PeerEndpoints {
     }
 
     /**
-     * Begins each call in gRPC's root context. Otherwise a call that begins while another one is served would be
-     * cancelled when that one ends.
+     * Starts each call in gRPC's root context. Otherwise, a call made while serving a request would be canceled when
+     * that request ends.
      */
     private static final class OwnContext implements ClientInterceptor {
         @Override
         public <Q, A> ClientCall<Q, A> interceptCall(MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
-            // newCall and start both keep the context in which they run.
+            // Both newCall and start capture the current context.
             return new SimpleForwardingClientCall<>(inRoot(() -> next.newCall(method, options))) {
                 @Override
                 public void start(Listener<A> answers, Metadata headers) {
@@ -77,10 +77,10 @@ public final class PeerEndpoints {
     }
 
     /**
-     * A channel, which is one connection at a time. A call that begins while another one is served does not end with
-     * that one. Callbacks run on network threads and must not block.
+     * Returns a builder for a channel that has one connection at a time. Its calls do not inherit the cancellation of
+     * the request being served. Callbacks run on network threads and must not block.
      *
-     * @param inboundBytesMax largest message it takes
+     * @param inboundBytesMax the maximum size of a received message
      */
     public static NettyChannelBuilder channel(InetSocketAddress peer, int inboundBytesMax) {
         NettyChannelBuilder builder = peer.isUnresolved()
@@ -95,7 +95,7 @@ public final class PeerEndpoints {
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveWithoutCalls(true)
-                // Peers are never reached through a proxy of the environment.
+                // Connections to peers ignore the proxy settings of the environment.
                 .proxyDetector(target -> null)
                 .disableRetry();
     }

@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 
-/** Messages as the bytes they are on the wire, for calls that are relayed or scanned without being parsed. */
+/** A gRPC marshaller that leaves messages as raw bytes, for requests that are forwarded or scanned without parsing. */
 public final class RawBytesMarshaller implements MethodDescriptor.Marshaller<ByteString> {
 
     public static final RawBytesMarshaller INSTANCE = new RawBytesMarshaller();
@@ -29,7 +29,7 @@ public final class RawBytesMarshaller implements MethodDescriptor.Marshaller<Byt
             return raw.message;
         }
         try {
-            // No other code has the array, so that wrapping it is safe.
+            // No other code references the array, so wrapping it is safe.
             return UnsafeByteOperations.unsafeWrap(AliasingMarshaller.readFully(stream));
         } catch (IOException e) {
             throw Status.INTERNAL
@@ -39,7 +39,7 @@ public final class RawBytesMarshaller implements MethodDescriptor.Marshaller<Byt
         }
     }
 
-    /** gRPC asks such a stream for its length and lets it write itself: no copy in between. */
+    /** A stream that reports its length and writes directly into gRPC's buffers, without an intermediate copy. */
     private static final class RawStream extends InputStream implements Drainable, KnownLength {
 
         private static final InputStream DRAINED = new ByteArrayInputStream(new byte[0]);

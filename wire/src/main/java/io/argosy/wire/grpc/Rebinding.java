@@ -11,12 +11,15 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import java.util.Map;
 
-/** Gives generated methods other marshallers; what is on the wire stays the same. */
+/** Replaces the marshallers of generated gRPC methods and services. The wire format does not change. */
 public final class Rebinding {
 
     private Rebinding() {}
 
-    /** The method with {@link AliasingMarshaller} both ways. Keep the result: one per method is enough. */
+    /**
+     * Returns the method with an {@link AliasingMarshaller} for requests and responses. Callers should cache the
+     * result.
+     */
     public static <Q, A> MethodDescriptor<Q, A> aliasing(MethodDescriptor<Q, A> method) {
         return method.toBuilder(
                         aliasing(method.getRequestMarshaller(), method),
@@ -24,21 +27,21 @@ public final class Rebinding {
                 .build();
     }
 
-    /** The method over bytes. Keep the result: one per method is enough. */
+    /** Returns the method with raw bytes as requests and responses. Callers should cache the result. */
     public static MethodDescriptor<ByteString, ByteString> raw(MethodDescriptor<?, ?> method) {
         return method.toBuilder(RawBytesMarshaller.INSTANCE, RawBytesMarshaller.INSTANCE)
                 .build();
     }
 
-    /** The service with every method {@link #aliasing}, for {@code ServerBuilder.addService}. */
+    /** Returns the service with {@link AliasingMarshaller} on every method. */
     public static ServerServiceDefinition aliasing(ServerServiceDefinition service) {
         return withRawMethods(service, Map.of());
     }
 
     /**
-     * The service with some methods served as bytes and all others {@link #aliasing}.
+     * Returns the service with raw-byte handlers for some methods and {@link AliasingMarshaller} on the others.
      *
-     * @param rawHandlers by generated method descriptor
+     * @param rawHandlers the raw-byte handlers, keyed by generated method descriptor
      * @throws IllegalArgumentException if a handler is given for a method that the service lacks
      */
     public static ServerServiceDefinition withRawMethods(
@@ -69,7 +72,7 @@ public final class Rebinding {
         return ServerMethodDefinition.create(aliasing(method.getMethodDescriptor()), method.getServerCallHandler());
     }
 
-    @SuppressWarnings("unchecked") // The prototype is of the marshaller's message class.
+    @SuppressWarnings("unchecked") // The prototype is an instance of the marshaller's message class.
     private static <T> Marshaller<T> aliasing(Marshaller<T> marshaller, MethodDescriptor<?, ?> method) {
         if (marshaller instanceof PrototypeMarshaller<T> known
                 && known.getMessagePrototype() instanceof Message prototype) {

@@ -9,14 +9,14 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * A message on its way out that knows its size and writes itself: gRPC asks for the length and drains it straight into
- * the network's buffers. Transports inside a process read it instead, and get a copy.
+ * An outbound gRPC message of known size that writes itself directly into the network buffers. In-process transports
+ * read the stream instead, which makes a copy.
  */
 public final class WrittenStream extends InputStream implements Drainable, KnownLength {
 
     private static final InputStream DRAINED = new ByteArrayInputStream(new byte[0]);
 
-    /** What is written, once. */
+    /** Writes the bytes of the message. It is called at most once. */
     @FunctionalInterface
     public interface Content {
         void writeTo(OutputStream target) throws IOException;
@@ -24,11 +24,11 @@ public final class WrittenStream extends InputStream implements Drainable, Known
 
     private final int sizeBytes;
     private final Content content;
-    // Made only if the stream is read instead of drained.
+    // A copy of the content, created only if the stream is read instead of drained.
     private InputStream bytes = DRAINED;
     private boolean started;
 
-    /** @param sizeBytes exactly what the content writes */
+    /** @param sizeBytes the exact number of bytes that the content writes */
     public WrittenStream(int sizeBytes, Content content) {
         this.sizeBytes = sizeBytes;
         this.content = content;

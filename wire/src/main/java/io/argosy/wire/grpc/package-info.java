@@ -1,6 +1,6 @@
 /**
- * gRPC as Argosy uses it between its own processes: marshallers that copy a message once, and listeners and channels
- * with bounds that suit peers. Knows no service in particular. No threads of its own.
+ * Service-independent gRPC infrastructure: marshallers that copy a message only once, request limits, and the settings
+ * of listeners and channels between peers. Only {@link io.argosy.wire.grpc.OwnThreads} starts threads.
  */
 @NullMarked
 package io.argosy.wire.grpc;

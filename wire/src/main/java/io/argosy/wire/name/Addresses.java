@@ -2,7 +2,7 @@ package io.argosy.wire.name;
 
 import java.net.InetSocketAddress;
 
-/** Addresses as text, {@code host:port}; an IPv6 host stands in brackets, as in {@code [::1]:8081}. */
+/** Formats and parses {@code host:port} addresses. An IPv6 host is enclosed in brackets, as in {@code [::1]:8081}. */
 public final class Addresses {
 
     private Addresses() {}
@@ -11,20 +11,20 @@ public final class Addresses {
         return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
     }
 
-    /** The name as it was given; nothing is looked up. */
+    /** Formats the address with its original host string, without a DNS lookup. */
     public static String text(InetSocketAddress address) {
         return text(address.getHostString(), address.getPort());
     }
 
-    /** What stands before the port, in brackets if it has them; empty if there is no port. */
+    /** Returns the text before the port, including any brackets, or an empty string if there is no port. */
     public static String host(String address) {
         return address.substring(0, Math.max(0, address.lastIndexOf(':')));
     }
 
     /**
-     * Reads such a text. A name stays a name, and is looked up with each connection.
+     * Parses {@code host:port} without resolving the host, so that each new connection resolves it again.
      *
-     * @throws IllegalArgumentException if it is none
+     * @throws IllegalArgumentException if the text is not {@code host:port}
      */
     public static InetSocketAddress unresolved(String text) {
         int colon = text.lastIndexOf(':');

@@ -5,18 +5,21 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The user properties that a dead letter has beside those of its message. Other names that begin like these are those
- * of applications.
+ * The names of the user properties that the broker adds to a dead-letter message. Other names with the {@code DLQ_}
+ * prefix belong to applications.
  */
 public final class LetterProperties {
 
     public static final String REASON = "DLQ_REASON";
     public static final String ATTEMPTS = "DLQ_ATTEMPTS";
 
-    /** What its consumer said of the last attempt, if it did. */
+    /** The error that the consumer reported for the last delivery attempt, if any. */
     public static final String FAILURE = "DLQ_FAILURE";
 
-    /** The same without numbers, ids and addresses: letters are counted by it, and chosen by it to go back. */
+    /**
+     * The consumer's error with numbers, IDs and addresses masked. Dead-letter messages are grouped and selected for
+     * redrive by this value.
+     */
     public static final String FAILURE_KIND = "DLQ_FAILURE_KIND";
 
     public static final String ORIGIN_TOPIC = "DLQ_ORIGIN_TOPIC";
@@ -30,14 +33,17 @@ public final class LetterProperties {
      */
     public static final String RETRY_TOPIC = "DLQ_RETRY_TOPIC";
 
-    /** Of a message that was sent back: how often. A letter that has it has failed again. */
+    /**
+     * The number of times that the message was redriven. A dead-letter message with this property failed again after a
+     * redrive.
+     */
     public static final String RETURNS = "DLQ_RETURNS";
 
-    /** Those that tell where a letter comes from. */
+    /** The properties that identify the origin of a dead-letter message. */
     public static final Set<String> ORIGIN =
             Set.of(ORIGIN_TOPIC, ORIGIN_MESSAGE_ID, ORIGIN_QUEUE, ORIGIN_OFFSET, RETRY_TOPIC);
 
-    /** All that a message loses when it goes back. */
+    /** The properties that a redrive removes from a message. */
     public static final Set<String> OF_LETTERS_ALONE = Stream.concat(
                     ORIGIN.stream(), Stream.of(REASON, ATTEMPTS, FAILURE, FAILURE_KIND))
             .collect(Collectors.toUnmodifiableSet());

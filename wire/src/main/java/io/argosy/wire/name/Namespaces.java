@@ -6,18 +6,21 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The namespaces of clients that the cluster keeps apart: topic {@code t} of a client in {@code N} is the topic
- * {@code N%t}, and a consumer group likewise, as classic RocketMQ clients write them themselves. All other namespaces
- * share their names. Immutable.
+ * The set of client namespaces that the cluster isolates. Topic {@code t} in the isolated namespace {@code N} has the
+ * full name {@code N%t}, as in RocketMQ's remoting clients, and the same applies to consumer groups. All other
+ * namespaces share one set of names. Immutable.
  */
 public final class Namespaces {
 
-    /** All clients share their names. */
+    /** The empty set, with which all clients share the same names. */
     public static final Namespaces NONE = new Namespaces(Set.of());
 
     private static final char END = '%';
 
-    /** With a topic it has {@link ResourceNames#TOPIC_CHARS_MAX} characters at most. */
+    /**
+     * The pattern of valid namespace names. A namespace and a topic together must fit in
+     * {@link ResourceNames#TOPIC_CHARS_MAX} characters.
+     */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-]{1,100}");
 
     private final Set<String> apart;
@@ -30,7 +33,7 @@ public final class Namespaces {
         return apart.isEmpty() ? NONE : new Namespaces(Set.copyOf(apart));
     }
 
-    /** What is wrong with the name of a namespace that is to be kept apart. */
+    /** Returns why the namespace name is invalid, or empty if it is valid. */
     public static Optional<String> nameProblem(String name) {
         return NAME.matcher(name).matches()
                 ? Optional.empty()
@@ -42,21 +45,21 @@ public final class Namespaces {
         return apart.isEmpty();
     }
 
-    /** The namespace, if it is kept apart; else empty, as for a client without one. */
+    /** Returns the namespace if it is isolated, and otherwise an empty string. */
     public String apart(String namespace) {
         return apart.contains(namespace) ? namespace : "";
     }
 
-    /** What the cluster calls a topic or a consumer group that a client of the namespace names. */
+    /** Returns the full name of a topic or consumer group that a client in the namespace refers to. */
     public String full(String namespace, String name) {
         return join(apart(namespace), name);
     }
 
     /**
-     * The full name.
+     * Adds the namespace to a name.
      *
-     * @param apart a namespace that is kept apart; empty if the client has none
-     * @param name may be full already
+     * @param apart the client's isolated namespace, or empty if it has none
+     * @param name the name, which may already include the namespace
      */
     public static String join(String apart, String name) {
         int at = begin(name);
@@ -65,7 +68,7 @@ public final class Namespaces {
                 : name.substring(0, at) + apart + END + name.substring(at);
     }
 
-    /** What a client of the namespace calls it: the opposite of {@link #join}. */
+    /** Removes the namespace from a full name, which reverses {@link #join}. */
     public static String strip(String apart, String full) {
         int at = begin(full);
         return !apart.isEmpty() && isWithin(apart, full, at)
@@ -73,7 +76,7 @@ public final class Namespaces {
                 : full;
     }
 
-    /** The namespace that a full name is in, if that is kept apart; else empty. */
+    /** Returns the isolated namespace that a full name belongs to, or an empty string. */
     public String of(String full) {
         int begin = begin(full);
         String namespace = full.substring(begin, Math.max(begin, full.indexOf(END, begin)));
@@ -85,7 +88,7 @@ public final class Namespaces {
         return name.length() > end && name.charAt(end) == END && name.startsWith(apart, at);
     }
 
-    /** The namespace stands after what says that these are the dead letters of a group. */
+    /** Returns the position of the namespace in a name, which is after any dead-letter or retry prefix. */
     private static int begin(String name) {
         if (name.startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
             return ResourceNames.DEAD_LETTER_PREFIX.length();

@@ -4,19 +4,23 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
-/** The rules for names that clients send; the same on brokers, name servers and tools. */
+/**
+ * Validates and classifies the names of topics and consumer groups. Brokers, name servers and tools share these rules.
+ */
 public final class ResourceNames {
 
     public static final int TOPIC_CHARS_MAX = 127;
     public static final int GROUP_CHARS_MAX = 120;
 
-    /** Prefix of the topic that holds a group's dead letters. */
+    /** The prefix of a consumer group's dead-letter topic. */
     public static final String DEAD_LETTER_PREFIX = "%DLQ%";
 
-    /** Prefix of the consumer group that remembers which of a group's dead letters went back. */
+    /** The prefix of the internal consumer group that tracks which dead-letter messages have been redriven. */
     public static final String REDRIVE_PREFIX = "%REDRIVE%";
 
-    /** Prefix of the topic for retries of classic consumers; for others, redelivery happens in place. */
+    /**
+     * The prefix of the retry topic of remoting consumers. Other consumers get redeliveries from the original topic.
+     */
     public static final String RETRY_PREFIX = "%RETRY%";
 
     /** The consumer group names that the Argosy CLI and RocketMQ's tools use to browse a topic. */
@@ -33,7 +37,7 @@ public final class ResourceNames {
 
     private ResourceNames() {}
 
-    /** What is wrong with the name of a topic, for an ILLEGAL_TOPIC status; empty if it is legal. */
+    /** Returns why the topic name is invalid, as the text of an ILLEGAL_TOPIC status, or empty if it is valid. */
     public static Optional<String> topicProblem(String name) {
         Optional<String> problem = problem("topic", name, TOPIC_CHARS_MAX);
         if (problem.isEmpty() && isSystemTopic(name)) {
@@ -42,7 +46,10 @@ public final class ResourceNames {
         return problem;
     }
 
-    /** What is wrong with the name of a consumer group, for an ILLEGAL_CONSUMER_GROUP status; empty if it is legal. */
+    /**
+     * Returns why the consumer group name is invalid, as the text of an ILLEGAL_CONSUMER_GROUP status, or empty if it
+     * is valid.
+     */
     public static Optional<String> groupProblem(String name) {
         Optional<String> problem = problem("consumer group", name, GROUP_CHARS_MAX);
         if (problem.isEmpty() && name.startsWith("CID_RMQ_SYS_")) {
@@ -52,28 +59,28 @@ public final class ResourceNames {
     }
 
     /**
-     * Whether a topic of this legal name comes to be with its first message, so that consumers may wait for it. Dead
-     * letters are such messages.
+     * Returns whether a topic with this valid name can be auto-created by its first message, so that consumers may wait
+     * for it. This includes dead-letter topics.
      */
     public static boolean creatable(String topic) {
         return creatableBySend(topic) || isDeadLetters(topic);
     }
 
     /**
-     * Whether a client's first message to a topic of this legal name may create it: dead-letter topics are the
-     * server's.
+     * Returns whether a client's send may auto-create a topic with this valid name. Dead-letter and retry topics are
+     * excluded.
      */
     public static boolean creatableBySend(String topic) {
         return !topic.startsWith(DEAD_LETTER_PREFIX) && !topic.startsWith(RETRY_PREFIX);
     }
 
-    /** Whether this is the topic for the dead letters of some group. */
+    /** Returns whether the name is that of a consumer group's dead-letter topic. */
     public static boolean isDeadLetters(String topic) {
         return topic.startsWith(DEAD_LETTER_PREFIX)
                 && groupProblem(topic.substring(DEAD_LETTER_PREFIX.length())).isEmpty();
     }
 
-    /** Whether this is the topic in which failed messages of a group of classic consumers wait to come again. */
+    /** Returns whether the name is that of a consumer group's retry topic, which remoting consumers use. */
     public static boolean isRetries(String topic) {
         return topic.startsWith(RETRY_PREFIX)
                 && groupProblem(topic.substring(RETRY_PREFIX.length())).isEmpty();
@@ -106,7 +113,10 @@ public final class ResourceNames {
         return Optional.empty();
     }
 
-    /** By its number if it cannot be seen, or may look like a legal one. */
+    /**
+     * Describes a character for an error message, with its code point if it is invisible or could be mistaken for a
+     * valid character.
+     */
     private static String shown(int character) {
         String number = String.format(Locale.ROOT, "U+%04X", character);
         if (character >= ' ' && character <= '~') {

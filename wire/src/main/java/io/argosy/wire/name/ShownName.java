@@ -3,14 +3,14 @@ package io.argosy.wire.name;
 import java.util.regex.Pattern;
 
 /**
- * Names in the commands that messages show, as a shell takes them: {@code |} and a leading {@code -} are legal in
- * names.
+ * Shell-quotes names for the commands that error messages suggest. Valid names can contain {@code |} and start with
+ * {@code -}.
  */
 public final class ShownName {
 
     private static final Pattern PLAIN = Pattern.compile("[\\w@%+=:,./-]+");
 
-    /** Means itself between double quotes, which all shells have. */
+    /** Matches text that needs no escaping inside double quotes, which all shells support. */
     private static final Pattern QUOTABLE = Pattern.compile("[^\"$`\\\\!]*");
 
     private ShownName() {}
@@ -22,7 +22,7 @@ public final class ShownName {
         return QUOTABLE.matcher(text).matches() ? '"' + text + '"' : "'" + text.replace("'", "'\\''") + "'";
     }
 
-    /** For the end of a command: no option may follow. */
+    /** Quotes the last argument of a command, and puts {@code --} before a name that looks like an option. */
     public static String last(String name) {
         return (name.startsWith("-") ? "-- " : "") + word(name);
     }

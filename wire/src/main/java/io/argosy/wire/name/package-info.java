@@ -1,5 +1,6 @@
 /**
- * Which names of topics and consumer groups are legal (client-plane 5).
+ * The rules for topic and consumer group names, namespaces, message attributes and network addresses (client-plane 5).
+ * All classes are stateless or immutable.
  */
 @NullMarked
 package io.argosy.wire.name;

@@ -6,21 +6,21 @@ import io.grpc.Metadata;
 import java.util.Optional;
 
 /**
- * What official clients say of themselves with each call (client-plane 4). What a client did not send is
- * empty.
+ * The metadata headers of a RocketMQ gRPC call (client-plane 4). A header that the client did not send is an empty
+ * string.
  *
- * @param clientId opaque, unique per client object
- * @param language JAVA, GO, CPP, DOTNET, PYTHON, RUST; Node says HTTP
- * @param userAgent gRPC's own header
- * @param requestId for logs
- * @param authorization signature of the client, empty if it has no access key
- * @param dateTime what it signed
- * @param certifiedUser that its certificate stands for, empty if it has shown none
- * @param certifiedMillis when that certificate was made
- * @param beganMillis when the call or stream came to this server; 0 on ports that judge no client
- * @param passedOn another server of the cluster has taken the call, and brought it here
- * @param plaintext that server's client spoke no TLS with it
- * @param elsewhere the client, or a server that passed its call on, is on another machine
+ * @param clientId an opaque ID, unique per client instance
+ * @param language JAVA, GO, CPP, DOTNET, PYTHON or RUST; the Node.js client sends HTTP
+ * @param userAgent the user agent that gRPC sets
+ * @param requestId the request ID, for logging
+ * @param authorization the client's signature, or empty if it has no access key
+ * @param dateTime the date that the client signed
+ * @param certifiedUser the user named by the client's certificate, or empty if it presented none
+ * @param certifiedMillis the issue time of that certificate
+ * @param beganMillis the time at which the call or stream reached this server; 0 on ports without client authentication
+ * @param passedOn whether another server of the cluster forwarded the call
+ * @param plaintext whether the client of a forwarded call connected without TLS
+ * @param elsewhere whether the client, or a server that forwarded its call, is on another machine
  */
 public record ClientHeaders(
         String clientId,
@@ -38,7 +38,9 @@ public record ClientHeaders(
         boolean plaintext,
         boolean elsewhere) {
 
-    /** Clients make it of the name of their machine, which has 253 at most, and some numbers. */
+    /**
+     * The maximum length of a client ID. Clients build it from a host name of up to 253 characters and a few numbers.
+     */
     public static final int CLIENT_ID_CHARS_MAX = 512;
 
     private static final Metadata.Key<String> CLIENT_ID = key("x-mq-client-id");
@@ -49,16 +51,18 @@ public record ClientHeaders(
     private static final Metadata.Key<String> REQUEST_ID = key("x-mq-request-id");
     private static final Metadata.Key<String> AUTHORIZATION = key("authorization");
     private static final Metadata.Key<String> DATE_TIME = key("x-mq-date-time");
-    /** Set by the listener, which takes away what a client says there. */
+    /**
+     * The user named by the client's certificate. The listener sets this header and discards any value from the client.
+     */
     public static final Metadata.Key<String> CERTIFIED_USER = key("x-argosy-certified-user");
 
-    /** As {@link #CERTIFIED_USER}. */
+    /** The issue time of the client's certificate. Only the listener sets this header. */
     public static final Metadata.Key<Long> CERTIFIED_MILLIS = Metadata.Key.of("x-argosy-certified-since", new Millis());
 
-    /** As {@link #CERTIFIED_USER}. */
+    /** The time at which the call arrived. Only the listener sets this header. */
     public static final Metadata.Key<Long> BEGAN_MILLIS = Metadata.Key.of("x-argosy-began", new Millis());
 
-    /** What is no number is 0: a client may have sent it. */
+    /** Encodes a timestamp header. A malformed value, which a client may have sent, is read as 0. */
     private static final class Millis implements Metadata.AsciiMarshaller<Long> {
 
         private static final int DIGITS_MAX = 18;
@@ -79,19 +83,21 @@ public record ClientHeaders(
         }
     }
 
-    /** The listener takes it away from callers that are no servers, as far as it knows them. */
+    /** Marks a forwarded call. The listener removes this header from callers that it knows are not servers. */
     public static final Metadata.Key<String> PASSED_ON = key("x-argosy-passed-on");
 
-    /** "true" or "false"; the last counts. The listener adds it for callers on other machines, and removes none. */
+    /**
+     * Marks a caller on another machine with "true"; the last value applies. The listener adds this header and never
+     * removes it.
+     */
     public static final Metadata.Key<String> ELSEWHERE = key("x-argosy-elsewhere");
 
-    /** As its value, if the client spoke no TLS. Older servers always say something else. */
+    /** The value of {@link #PASSED_ON} for a client without TLS. Older servers never send this value. */
     private static final String PLAINTEXT = "plaintext";
 
-    /** Of the client whose call is passed on. */
+    /** The user agent of the original client of a forwarded call. */
     private static final Metadata.Key<String> PASSED_USER_AGENT = key("x-argosy-user-agent");
 
-    /** From the metadata of a call. */
     public static ClientHeaders of(Metadata metadata) {
         return new ClientHeaders(
                 text(metadata, CLIENT_ID),
@@ -111,9 +117,9 @@ public record ClientHeaders(
     }
 
     /**
-     * For passing a call on.
+     * Returns the headers with which a server forwards the call.
      *
-     * @param encrypted whether the client speaks TLS
+     * @param encrypted whether the client uses TLS
      */
     public Metadata toMetadata(boolean encrypted) {
         Metadata metadata = new Metadata();
@@ -130,14 +136,14 @@ public record ClientHeaders(
             metadata.put(CERTIFIED_USER, certifiedUser);
             metadata.put(CERTIFIED_MILLIS, certifiedMillis);
         }
-        // gRPC sets its own in the usual place.
+        // gRPC overwrites the standard user-agent header.
         metadata.put(PASSED_USER_AGENT, userAgent);
         metadata.put(PASSED_ON, encrypted ? "true" : PLAINTEXT);
         metadata.put(ELSEWHERE, Boolean.toString(elsewhere));
         return metadata;
     }
 
-    /** What is wrong with the client's id, for the client. */
+    /** Returns the error status for a missing or overlong client ID, or empty if the ID is valid. */
     public Optional<Status> idProblem() {
         if (clientId.isEmpty()) {
             return Optional.of(Statuses.of(Code.CLIENT_ID_REQUIRED, "the header x-mq-client-id is missing"));
@@ -150,7 +156,7 @@ public record ClientHeaders(
                                 + CLIENT_ID_CHARS_MAX));
     }
 
-    /** The client of Node.js, which has no usable language header. */
+    /** Returns whether this is the Node.js client, which sends no usable language header. */
     public boolean node() {
         return userAgent.startsWith("grpc-node-js");
     }
@@ -159,12 +165,12 @@ public record ClientHeaders(
         return language.equals("PYTHON");
     }
 
-    /** A client of the remoting protocol: its calls are made in the server, and gRPC adds no header of its own. */
+    /** Returns whether this is a remoting client. Its requests do not pass through gRPC, so they have no user agent. */
     public boolean classic() {
         return userAgent.isEmpty();
     }
 
-    /** The client of this project, which says that it speaks as the official one in Java. */
+    /** Returns whether this is the Argosy Java client, whose language header is that of RocketMQ's Java client. */
     public boolean argosy() {
         return userAgent.startsWith("argosy-client/");
     }

@@ -25,11 +25,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The methods of the client protocol that answer a request, and {@link CallsGrpc our own} beside them; Telemetry is a
- * conversation and not among them. Those of {@link ClassicGrpc} are made for classic clients, and no client can call
- * them.
+ * A request-response RPC of the RocketMQ gRPC protocol or of {@link CallsGrpc Argosy's extensions}. The bidirectional
+ * Telemetry stream is excluded. The methods of {@link ClassicGrpc} are internal: servers call them on behalf of
+ * remoting clients.
  *
- * <p>All of them are here as soon as their service has them. Those with a constant are spoken of elsewhere.
+ * <p>Instances are created from the service descriptors. Constants exist only for the methods that other code refers
+ * to.
  */
 public final class ClientMethod {
 
@@ -86,7 +87,7 @@ public final class ClientMethod {
         return ALL.values();
     }
 
-    /** The method of that bare name. */
+    /** Returns the method with the given name, which excludes the service name. */
     public static Optional<ClientMethod> named(String bareName) {
         return Optional.ofNullable(ALL.get(bareName));
     }
@@ -95,7 +96,7 @@ public final class ClientMethod {
         return descriptor;
     }
 
-    /** For instance {@code SendMessage}. */
+    /** Returns the name without the service, for example {@code SendMessage}. */
     public String bareName() {
         return String.valueOf(descriptor.getBareMethodName());
     }
@@ -115,9 +116,9 @@ public final class ClientMethod {
     }
 
     /**
-     * The response messages that say nothing but a status.
+     * Returns the serialized response messages that reject a request with the given status.
      *
-     * @param refused the call's request; may be broken
+     * @param refused the rejected request, which may be malformed
      */
     public List<ByteString> refusal(Status status, ByteString refused, Instant now) {
         Message.Builder answer = response.newBuilderForType()
@@ -137,13 +138,16 @@ public final class ClientMethod {
                 .toByteString();
     }
 
-    /** Java and Go take over the handle before they look at the status: an empty one would lose the message. */
+    /**
+     * Copies the receipt handle into the error response. The Java and Go clients adopt the returned handle before they
+     * check the status, so an empty handle would lose the message.
+     */
     private static void keepHandle(Message.Builder answer, ByteString refused) {
         try {
             String handle = ChangeInvisibleDurationRequest.parseFrom(refused).getReceiptHandle();
             answer.setField(answer.getDescriptorForType().findFieldByName("receipt_handle"), handle);
         } catch (InvalidProtocolBufferException e) {
-            // Then there is no handle to keep, and the status says what is wrong.
+            // A malformed request has no handle to copy, and the status already reports the error.
             answer.clearField(answer.getDescriptorForType().findFieldByName("receipt_handle"));
         }
     }

@@ -9,49 +9,48 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Why a consumer refuses a message: class and text of its exception, in one line of bounded length. It travels in a
- * field of ChangeInvisibleDuration that the public protocol does not have, so that servers that do not know it pass
- * over it.
+ * Formats the reason for a consumer's negative acknowledgment: the exception's class and message, as one line of
+ * bounded length. The text is sent in an extension field of ChangeInvisibleDuration, which other servers ignore.
  */
 public final class FailureText {
 
     public static final int CHARS_MAX = 300;
 
     /**
-     * Well below the other limit: texts that were cut at different places, because their numbers differ in length, are
-     * of one kind.
+     * The maximum length of a failure kind. It is well below {@link #CHARS_MAX}, so that texts which were truncated at
+     * different points, because their numbers differ in length, still have the same kind.
      */
     private static final int KIND_CHARS_MAX = 200;
 
-    /** Far from the numbers that the protocol uses. */
+    /** The number of the extension field, far from the numbers that the public protocol uses. */
     private static final int FIELD = 7001;
 
-    /** Causes may form a circle. */
+    /** The maximum number of causes to follow, because a cause chain can be cyclic. */
     private static final int CAUSES_MAX = 16;
 
     private static final String CUT = "...";
 
-    /** A UUID, of which a part may lack digits; or any other word with a digit. */
+    /** Matches a UUID, whose parts may have no digit, or any other word that contains a digit. */
     private static final String NUMBER =
             "(?:\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}|[A-Za-z]*+\\d\\p{Alnum}*+)";
 
-    /** Up to a blank, or to what closes a quotation or a part of a sentence. */
+    /** Matches a path up to whitespace, a closing quote or bracket, a comma or a semicolon. */
     private static final String PATH = "[^\\s)\\]>'\",;]++";
 
     /**
-     * The name of an exception, which may have digits; or numbers with their sign and what joins them, as in dates and
-     * amounts.
+     * Matches an exception name (group 1), which is kept even if it has digits, or numbers with their sign and
+     * separators, as in dates and amounts.
      */
     private static final Pattern VARYING = Pattern.compile(
             "(?<!\\p{Alnum})(?:([A-Za-z][\\w.$]*(?:Exception|Error)\\b)|-?" + NUMBER + "(?:[-.,:/_]" + NUMBER + ")*)");
 
-    /** A mail address, the path of a URL after its host (group 1), or the whole path of a file. */
+    /** Matches an email address, the path of a URL after its host (group 1), or an absolute file path. */
     private static final Pattern ADDRESS = Pattern.compile("[\\p{IsLatin}\\d._%+-]++@[\\w-]++(?:\\.[\\w-]++)++"
             + "|(://[^\\s/]*+/)" + PATH + "|(?<![^\\s(\\['\"=])(?:/|[A-Za-z]:\\\\)" + PATH);
 
     private FailureText() {}
 
-    /** With its root cause, unless its own text has that. */
+    /** Describes an exception, and appends its root cause unless the message already includes it. */
     public static String of(Throwable thrown) {
         Throwable root = thrown;
         for (int i = 0; i < CAUSES_MAX && root.getCause() != null; i++) {
@@ -67,7 +66,7 @@ public final class FailureText {
         return thrown.getClass().getName() + (message == null || message.isBlank() ? "" : ": " + message);
     }
 
-    /** @param failure nothing is added if it is empty */
+    /** Adds the failure text to the request, unless the text is empty. */
     public static void into(ChangeInvisibleDurationRequest.Builder request, String failure) {
         if (!failure.isEmpty()) {
             request.setUnknownFields(UnknownFieldSet.newBuilder()
@@ -80,19 +79,22 @@ public final class FailureText {
         }
     }
 
-    /** Within its bounds, whatever the client has sent; empty if that is nothing. */
+    /** Returns the request's failure text, sanitized and truncated, or an empty string if it has none. */
     public static String in(ChangeInvisibleDurationRequest request) {
         List<ByteString> sent = request.getUnknownFields().getField(FIELD).getLengthDelimitedList();
         if (sent.isEmpty()) {
             return "";
         }
         ByteString bytes = sent.get(0);
-        // A character has four bytes at most.
+        // A character takes at most four bytes in UTF-8.
         return inOneLine(
                 bytes.substring(0, Math.min(bytes.size(), 4 * (CHARS_MAX + 1))).toStringUtf8());
     }
 
-    /** Equal for texts that differ only in numbers, ids and addresses: each of those is {@code #}. */
+    /**
+     * Returns the failure text with numbers, IDs and addresses replaced by {@code #}, so that similar failures compare
+     * equal.
+     */
     public static String kind(String failure) {
         String general = ADDRESS.matcher(failure).replaceAll("$1#");
         return cut(VARYING.matcher(general).replaceAll(FailureText::masked), KIND_CHARS_MAX);
@@ -102,7 +104,7 @@ public final class FailureText {
         return found.group(1) == null ? "#" : Matcher.quoteReplacement(found.group());
     }
 
-    /** Properties of messages have no control characters. */
+    /** Truncates the text and replaces control characters, which message properties must not contain. */
     private static String inOneLine(String text) {
         return cut(text, CHARS_MAX).replaceAll("\\p{Cc}+", " ").strip();
     }

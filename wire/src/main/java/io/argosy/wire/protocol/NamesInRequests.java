@@ -18,39 +18,39 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The names of topics and consumer groups in what clients send. Each gets its full name here, so that no method need
- * know of namespaces. Messages are stored as they were sent, and stay as they are.
+ * Adds the client's namespace to the topic and consumer group names in a request, so that handlers do not deal with
+ * namespaces. The messages in a request are not rewritten, because they are stored as sent.
  */
 public final class NamesInRequests {
 
     private static final int MESSAGES = 1;
     private static final int TOPIC = 1;
 
-    /** In our own requests, which say the namespace in the header alone. */
+    /** The name fields of Argosy's extension requests, which carry the namespace only in the header. */
     private static final Set<String> OWN_NAMES = Set.of("topic", "group");
 
-    /** By type of message: the fields that are names, or hold some. */
+    /** For each protobuf message type, the fields that are names or contain names. */
     private static final Map<Descriptor, List<FieldDescriptor>> FIELDS = new ConcurrentHashMap<>();
 
     private NamesInRequests() {}
 
     /**
-     * A request with full names.
+     * A request whose names include the namespace.
      *
-     * @param apart the client's namespace if it is kept apart, else empty
-     * @param ofSeveral it names more than one namespace, so that it belongs to none
+     * @param apart the client's namespace if it is isolated, and otherwise empty
+     * @param ofSeveral whether the request refers to more than one namespace, which is invalid
      */
     public record Named<M>(M request, String apart, boolean ofSeveral) {
 
-        /** What the client is told that sent one {@link #ofSeveral}. */
+        /** The error status for a request that refers to more than one namespace. */
         public static final Status OF_SEVERAL = Statuses.of(
                 Code.BAD_REQUEST, "the request names more than one namespace: send a request for each of them");
     }
 
     /**
-     * The request of a call.
+     * Qualifies the names in a serialized request.
      *
-     * @param header namespace that the client names in its headers; what the request itself says counts first
+     * @param header the namespace in the call's headers; a namespace in the request takes precedence
      */
     public static Named<ByteString> in(ClientMethod method, ByteString request, String header, Namespaces namespaces) {
         if (namespaces.isEmpty()) {
@@ -70,12 +70,12 @@ public final class NamesInRequests {
                     named.apart,
                     named.ofSeveral || ofMessages.ofSeveral);
         } catch (IOException e) {
-            return new Named<>(request, "", false); // What takes the call says what is wrong with it.
+            return new Named<>(request, "", false); // The handler reports the malformed request.
         }
     }
 
-    /** The same for one that was read. */
-    @SuppressWarnings("unchecked") // A builder makes what it was made from.
+    /** Qualifies the names in a parsed request. */
+    @SuppressWarnings("unchecked") // A builder returns the type of the message that it was created from.
     public static <M extends Message> Named<M> in(M request, String header, Namespaces namespaces) {
         Walk walk = new Walk(header, namespaces);
         Message.Builder named = request.toBuilder();
@@ -84,7 +84,10 @@ public final class NamesInRequests {
                 walk.changed ? (M) named.build() : request, namespaces.apart(walk.namespace), walk.ofSeveral);
     }
 
-    /** The namespace that a client names, whether it is kept apart or not; empty if it has none. */
+    /**
+     * Returns the namespace that the client specifies, whether isolated or not, or an empty string if it specifies
+     * none.
+     */
     public static String namespace(Message request, String header) {
         Walk walk = new Walk(header, Namespaces.NONE);
         walk.through(request.toBuilder());
@@ -92,8 +95,8 @@ public final class NamesInRequests {
     }
 
     /**
-     * The namespace of the messages in a request, as the first one names it. They may be long, and the topic is the
-     * first thing in them: the rest is passed over.
+     * Returns the namespace of the first message in a send request, and whether other messages differ. Reads only the
+     * topic of each message and skips the rest, which can be large.
      */
     private static Named<String> ofMessages(ByteString request, String header, Namespaces namespaces)
             throws IOException {
@@ -139,7 +142,7 @@ public final class NamesInRequests {
         return text;
     }
 
-    /** Goes to the next field of that number; false if there is none. */
+    /** Advances to the next field with the given number, and returns false if there is none. */
     private static boolean find(CodedInputStream in, int field) throws IOException {
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             if (tag >>> 3 == field) {
@@ -180,7 +183,7 @@ public final class NamesInRequests {
                         && !fields(type).isEmpty());
     }
 
-    /** Through one request. */
+    /** Traverses one request and qualifies its names. */
     private static final class Walk {
 
         private final Namespaces namespaces;
@@ -234,7 +237,7 @@ public final class NamesInRequests {
         private Resource named(Resource resource) {
             String own = resource.getResourceNamespace().isEmpty() ? header : resource.getResourceNamespace();
             if (!own.isEmpty()) {
-                // Some clients name theirs only here and there.
+                // Some clients set the namespace on only some of the resources in a request.
                 ofSeveral |= !namespace.isEmpty() && !namespaces.apart(own).equals(namespaces.apart(namespace));
                 namespace = own;
             }

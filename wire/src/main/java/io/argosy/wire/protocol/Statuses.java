@@ -3,7 +3,10 @@ package io.argosy.wire.protocol;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
 
-/** Statuses of the client protocol; the text starts with the name of the code, which test suites look for. */
+/**
+ * Creates the status messages of the RocketMQ gRPC protocol. Each text starts with the name of its code, because the
+ * clients' test suites look for that name.
+ */
 public final class Statuses {
 
     public static final Status OK = of(Code.OK);
@@ -14,7 +17,7 @@ public final class Statuses {
         return Status.newBuilder().setCode(code).setMessage(code.name()).build();
     }
 
-    /** @param detail what was wrong and what to do about it */
+    /** @param detail the cause of the error and its remedy */
     public static Status of(Code code, String detail) {
         return Status.newBuilder()
                 .setCode(code)

@@ -1,38 +1,46 @@
 package io.argosy.wire.route;
 
 /**
- * The official clients, by what they make of the addresses of a broker. Read from their source and pinned by tests:
- * none of them is told apart by anything else than its headers.
+ * The types of gRPC client, distinguished by how they handle a broker's addresses. A client's type is detected only
+ * from its headers. The behaviors come from the clients' source code and are pinned by tests.
  */
 public enum Caller {
 
-    /** And all that are unknown: tries one address after the other, and finds names itself. */
+    /**
+     * RocketMQ's Java client and all unknown clients. It tries the addresses in order and resolves host names itself.
+     */
     JAVA(Several.NAMES_TOO, false, false),
 
-    /** Ours: as Java, but it does without a broker group that is down, and says so if that leaves out messages. */
+    /**
+     * The Argosy Java client. It behaves like {@link #JAVA}, but tolerates a broker group that is down, and reports
+     * when messages are left out as a result.
+     */
     ARGOSY(Several.NAMES_TOO, false, false),
 
-    /** Up to 5.1.2 it does not start unless it reaches every address. */
+    /** The Go client, which up to version 5.1.2 starts only if it can reach every address. */
     GO(Several.NAMES_TOO, true, false),
 
-    /** Spreads its calls over all addresses, dead or not. */
+    /** The Rust client, which spreads its calls over all addresses, including unreachable ones. */
     RUST(Several.NAMES_TOO, true, true),
 
-    /** Tries the first address first. */
+    /** The C++ client, which always tries the first address first. */
     CPP(Several.LITERALS, false, true),
 
     PYTHON(Several.LITERALS, false, true),
 
-    /** Python and Node.js over TLS look for one name in the certificates of all addresses of a broker. */
+    /**
+     * The Python and Node.js clients over TLS, which expect the same host name in the certificates of all addresses of
+     * a broker.
+     */
     CHECKS_NAMES(Several.NEVER, false, true),
 
     /**
-     * Needs a scheme before the first host: it takes a plain list for one name. Keeps a session for each order of
-     * addresses that it has ever seen.
+     * The Node.js client. It needs a scheme before the first host, because it treats a plain list as one name. It also
+     * keeps a session for every address order that it has seen.
      */
     NODE(Several.LITERALS, false, true),
 
-    /** Uses the first address alone. Tries brokers of other names when a send fails. */
+    /** The C# client, which uses only the first address, and retries a failed send on a broker with another name. */
     DOTNET(Several.NEVER, true, true);
 
     private enum Several {
@@ -52,9 +60,9 @@ public enum Caller {
     }
 
     /**
-     * @param language header x-mq-language
-     * @param node the client of Node.js
-     * @param encrypted whether it speaks TLS
+     * @param language the value of the {@code x-mq-language} header
+     * @param node whether the caller is the Node.js client
+     * @param encrypted whether the caller uses TLS
      */
     public static Caller of(String language, boolean node, boolean encrypted) {
         if (encrypted && (node || language.equals("PYTHON"))) {
@@ -73,29 +81,38 @@ public enum Caller {
         };
     }
 
-    /** Whether its gRPC is that of Java, which finds names in its own way. */
+    /** Returns whether the client uses grpc-java, which has its own rules for resolving host names. */
     boolean isJava() {
         return this == JAVA || this == ARGOSY;
     }
 
     /**
-     * Whether it fails as a whole if no broker of a queue answers (rocketmq-clients#818), or tries it again and again.
+     * Returns whether one unresponsive broker group makes the client fail entirely (rocketmq-clients#818) or retry that
+     * group endlessly.
      */
     boolean needsAllGroups() {
         return this != ARGOSY;
     }
 
-    /** Whether it can use several addresses of one broker; else each address must look like a broker of its own. */
+    /**
+     * Returns whether the client can use several addresses for one broker. If it cannot, each replica must appear as a
+     * separate broker.
+     */
     boolean takesSeveral(boolean literalsOfOneFamily) {
         return several == Several.NAMES_TOO || (several == Several.LITERALS && literalsOfOneFamily);
     }
 
-    /** Whether an address that does not answer costs it more than a moment. */
+    /**
+     * Returns whether the client must get only live replicas, because an unresponsive address causes it long delays.
+     */
     boolean livingOnly() {
         return livingOnly;
     }
 
-    /** Whether it joins an IPv6 address and a port without adding brackets. */
+    /**
+     * Returns whether the route must put IPv6 addresses in brackets, because the client appends the port without adding
+     * them.
+     */
     boolean bracketsIpv6() {
         return bracketsIpv6;
     }

@@ -15,7 +15,10 @@ import io.grpc.stub.StreamObserver;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
-/** Tells tools and our own client which replicas there are, and which of them lead. */
+/**
+ * Serves DescribeCluster, which reports the replicas and the leader of each broker group to tools and the Argosy Java
+ * client.
+ */
 public final class ClusterView extends ClusterGrpc.ClusterImplBase {
 
     private final RouteSource source;

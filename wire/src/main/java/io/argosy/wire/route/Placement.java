@@ -9,17 +9,17 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
- * Which broker groups get a new topic, and how many of its queues each. Tools, name servers and brokers choose alike
- * without asking each other, so the hash must never change.
+ * Chooses the broker groups of a new topic and the number of queues in each. Tools, name servers and brokers must reach
+ * the same result independently, so the hash must never change.
  */
 public final class Placement {
     private Placement() {}
 
     /**
-     * The groups in the order in which they get the topic. Each is the first for an equal share of all names, and a
-     * group that is left out does not change the order of the others (rendezvous hashing).
+     * Returns the broker groups in order of preference for the topic (rendezvous hashing). Each group comes first for
+     * an equal share of topic names, and removing a group does not reorder the others.
      *
-     * @param topic by its full name
+     * @param topic the full topic name, including its namespace
      */
     public static <G> List<G> order(String topic, Collection<G> groups, Function<G, String> name) {
         return groups.stream()
@@ -28,14 +28,17 @@ public final class Placement {
                 .toList();
     }
 
-    /** The queues of a new topic in so many groups; the first ones get what is left over. */
+    /** Divides the queues evenly among the broker groups. The first groups get the remainder. */
     public static List<Integer> shares(int queues, int groups) {
         return IntStream.range(0, groups)
                 .mapToObj(group -> queues / groups + (group < queues % groups ? 1 : 0))
                 .toList();
     }
 
-    /** The queues in each group once there are so many in all: those with the fewest get more, and none loses any. */
+    /**
+     * Returns the queue count of each broker group after the topic grows to the given total. Each new queue goes to the
+     * group with the fewest, and no group loses a queue.
+     */
     public static List<Integer> grown(List<Integer> shares, int queues) {
         List<Integer> grown = new ArrayList<>(shares);
         for (int sum = shares.stream().mapToInt(Integer::intValue).sum(); sum < queues; sum++) {
@@ -45,7 +48,9 @@ public final class Placement {
         return List.copyOf(grown);
     }
 
-    /** FNV-1a, and then the last step of SplitMix64: names of groups often differ in one bit. */
+    /**
+     * Hashes with FNV-1a followed by the SplitMix64 finalizer, because broker group names often differ in only one bit.
+     */
     private static long hash(String topic, String group) {
         String both = topic + '\0' + group;
         long hash = 0xcbf29ce484222325L;

@@ -9,40 +9,52 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
-/** What routes are made from; readable from any thread. */
+/** Provides the broker groups and topic locations from which routes are built. Any thread can read it. */
 public interface RouteSource {
 
-    /** All known groups, sorted by name. */
+    /** Returns all known broker groups, sorted by name. */
     List<Group> groups();
 
-    /** Without the dead ones, as long as there are others: a dead one stays known for up to a day. */
+    /**
+     * Returns the available broker groups, or all groups if none is available. A group that is down stays known for up
+     * to a day.
+     */
     default List<Group> answeringGroups() {
         List<Group> all = groups();
         List<Group> answering = all.stream().filter(Group::answers).toList();
         return answering.isEmpty() ? all : answering;
     }
 
-    /** The group that this replica belongs to; of a name server, all. */
+    /** Returns the broker group of this replica, or all groups on a name server. */
     default List<Group> ownGroups() {
         return groups();
     }
 
-    /** Those that this replica does not belong to; none at a name server. */
+    /** Returns the broker groups that this replica does not belong to, or an empty list on a name server. */
     default List<Group> otherGroups() {
         return List.of();
     }
 
-    /** Whether this replica's group is leaving; never at a name server. Asked for each send. */
+    /**
+     * Returns whether this replica's broker group is being drained, which is never true on a name server. Called for
+     * each send.
+     */
     default boolean isLeaving() {
         return false;
     }
 
-    /** The newest version of compact batches that the group takes; 0 unless this replica belongs to it. */
+    /**
+     * Returns the newest compact batch version that the broker group accepts, or 0 if this replica is not in that
+     * group.
+     */
     default int batchVersion(String group) {
         return 0;
     }
 
-    /** The groups that have the topic, sorted by name; empty if none is known. */
+    /**
+     * Returns the topic's queues in each broker group that hosts it, sorted by group name. The list is empty for an
+     * unknown topic.
+     */
     List<Place> places(String topic);
 
     /** Returns whether the topic is of type fifo in any broker group. Called for each send of a remoting client. */
@@ -56,28 +68,35 @@ public interface RouteSource {
     }
 
     /**
-     * Runs the answer to a question about the topic once {@link #places} can be trusted: at once, or, if the topic is
-     * unknown here and other servers may know it, later and on another thread.
+     * Runs the callback once {@link #places} is up to date for the topic. It runs immediately, unless the topic is
+     * unknown here and other servers may know it; in that case, it runs later on another thread.
      */
     default void whenFresh(String topic, Runnable answer) {
         answer.run();
     }
 
-    /** Replicas that are kept out, because another group or process has their name. */
+    /** Returns the replicas whose registration was rejected, because another broker group or process has their name. */
     default List<Refused> refused() {
         return List.of();
     }
 
-    /** @param reason why, and what to do */
+    /**
+     * A replica whose registration was rejected.
+     *
+     * @param reason the cause and its remedy
+     */
     record Refused(String groupName, UUID groupUuid, Replica replica, String reason) {}
 
     /**
-     * @param groupUuid empty before the group is created
-     * @param leader replica id, empty while none is known
-     * @param replicas by ascending id: the order is part of the route and must be the same everywhere
-     * @param autoCreateQueues queues of a topic that its first message creates, empty if that is switched off
-     * @param leaving it is being drained: new messages and topics go to other groups
-     * @param answers it can take messages, or will after an election; else it is dead
+     * The routing state of a broker group.
+     *
+     * @param groupUuid the group's UUID, or empty before the group is created
+     * @param leader the leader's replica ID, or empty if no leader is known
+     * @param replicas the replicas in ascending ID order, which is part of the route and must be the same on all
+     *     servers
+     * @param autoCreateQueues the queue count of auto-created topics, or empty if auto-creation is off
+     * @param leaving whether the group is being drained, so that new messages and topics go to other groups
+     * @param answers whether the group is available: it accepts messages now, or will after an election
      */
     record Group(
             String name,
@@ -88,7 +107,10 @@ public interface RouteSource {
             Optional<Integer> autoCreateQueues,
             boolean leaving,
             boolean answers) {
-        /** For what is new: those that answer, and of these the ones that stay. */
+        /**
+         * The order of preference for new topics: available groups first, and among them the groups that are not being
+         * drained.
+         */
         public static final Comparator<Group> FITTEST_FIRST =
                 Comparator.comparing((Group group) -> !group.answers()).thenComparing(Group::leaving);
 
@@ -96,7 +118,10 @@ public interface RouteSource {
             replicas = List.copyOf(replicas);
         }
 
-        /** One that answers if it has a leader, or enough replicas are connected to elect one. */
+        /**
+         * Creates a group that is available if it has a leader and a connected replica, or if a majority of its
+         * replicas is connected.
+         */
         public Group(
                 String name,
                 Optional<UUID> groupUuid,
@@ -117,7 +142,7 @@ public interface RouteSource {
                             > (leader.isPresent() ? 0 : replicas.size() / 2));
         }
 
-        /** The same, of one that stays. */
+        /** Creates a group that is not being drained, and derives its availability from its replicas. */
         public Group(
                 String name,
                 Optional<UUID> groupUuid,
@@ -128,21 +153,23 @@ public interface RouteSource {
             this(name, groupUuid, term, leader, replicas, autoCreateQueues, false);
         }
 
-        /** The same group, known to answer. */
+        /** Returns a copy that is marked as available. */
         public Group answering() {
             return new Group(name, groupUuid, term, leader, replicas, autoCreateQueues, leaving, true);
         }
     }
 
     /**
-     * @param clientHost as clients reach it; a literal IPv4 address suits all of them
-     * @param adminAddress host:port
-     * @param connected the answering server has a live connection from it
-     * @param process changes when the replica is started again, 0 if unknown; by then its name may stand for another
-     *     address
-     * @param classic it is known to take clients of the remoting protocol
-     * @param createsByName it is registered, and an older program: one that lets a first message create its topic in
-     *     the first group by name alone
+     * The addresses and state of one replica.
+     *
+     * @param clientHost the host at which clients reach the replica; an IPv4 literal works with every client
+     * @param adminAddress the admin address as {@code host:port}
+     * @param connected whether the responding server has a live connection from the replica
+     * @param process a value that changes when the replica restarts, after which its host name may resolve to another
+     *     address; 0 if unknown
+     * @param classic whether the replica is known to accept remoting clients
+     * @param createsByName whether the replica is registered and runs an older version, which auto-creates topics only
+     *     in the first broker group by name
      */
     record Replica(
             int id,
@@ -163,7 +190,7 @@ public interface RouteSource {
         }
     }
 
-    /** A topic's queues in one group. */
+    /** The queues of a topic in one broker group. */
     record Place(Group group, int queueCount, List<MessageType> acceptTypes, Permission permission) {
         public Place {
             acceptTypes = List.copyOf(acceptTypes);
@@ -178,25 +205,28 @@ public interface RouteSource {
             return acceptTypes.equals(List.of(MessageType.FIFO));
         }
 
-        /** Whether messages go to it in place of a broker group that is leaving. */
+        /** Returns whether these queues can take over the messages of a broker group that is being drained. */
         public boolean standsIn() {
             return !group.leaving && isReplaceable() && group.answers();
         }
 
-        /** Whether it takes messages that could as well go elsewhere: those in order cannot. */
+        /**
+         * Returns whether these queues are writable and their messages could go to another broker group instead. FIFO
+         * messages cannot.
+         */
         public boolean isReplaceable() {
             return (permission == Permission.READ_WRITE || permission == Permission.WRITE)
                     && !acceptTypes.contains(MessageType.FIFO);
         }
 
-        /** @param route as a broker registered it */
+        /** @param route the topic's route as a broker registered it */
         public static Place of(Group group, TopicRoute route) {
             return new Place(
                     group,
                     route.getQueueCount(),
                     route.getAcceptMessageTypesList().stream()
                             .map(MessageType::forNumber)
-                            // A newer broker may know more types than this program.
+                            // A newer broker may report message types that this version does not know.
                             .filter(Objects::nonNull)
                             .toList(),
                     permission(!route.getWriteOnly(), !route.getReadOnly()));

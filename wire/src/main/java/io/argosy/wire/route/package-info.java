@@ -1,6 +1,8 @@
 /**
- * How a broker group looks to clients: one constant broker with all replicas' addresses, encoded to suit each kind of
- * client (client-plane 2). Shared by brokers and name servers, which must answer alike.
+ * Builds the topic routes for gRPC clients (client-plane 2). A broker group normally appears as one broker with the
+ * addresses of all its replicas, so that the route survives a failover. {@link io.argosy.wire.route.RouteEncoder}
+ * adapts the encoding to each type of client. Brokers and name servers share this package, because they must return
+ * identical routes.
  */
 @NullMarked
 package io.argosy.wire.route;

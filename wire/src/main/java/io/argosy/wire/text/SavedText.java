@@ -14,7 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** What a person sees in a file: Notepad puts a byte order mark before it, and PowerShell writes UTF-16. */
+/** Decodes text files that were saved with a byte order mark, as by Notepad, or in UTF-16, as by PowerShell. */
 public final class SavedText {
 
     private static final String MARK = "\uFEFF";
@@ -22,14 +22,16 @@ public final class SavedText {
 
     private SavedText() {}
 
-    /** @throws IOException also if it is no text, with the reason */
+    /** @throws IOException if the file cannot be read or is not text */
     public static String read(Path file) throws IOException {
         return decoded(plain(Files.readAllBytes(file)), UTF_8)
                 .filter(text -> text.indexOf(0) < 0)
                 .orElseThrow(() -> new IOException("it is not UTF-8 text; save it again in that encoding"));
     }
 
-    /** As UTF-8 without a mark. Bytes of another encoding, or of none, stay as they are. */
+    /**
+     * Converts the bytes to UTF-8 without a byte order mark. Binary data and other encodings are returned unchanged.
+     */
     public static byte[] plain(byte[] saved) {
         int mark = UTF_8_MARK.length;
         if (saved.length >= mark && Arrays.equals(saved, 0, mark, UTF_8_MARK, 0, mark)) {
@@ -44,7 +46,7 @@ public final class SavedText {
         return saved;
     }
 
-    /** UTF-8 without its mark, or with one if it has none. */
+    /** Removes the byte order mark from UTF-8 text, or adds the mark if the text has none. */
     public static byte[] otherwiseMarked(byte[] text) {
         int mark = UTF_8_MARK.length;
         return text.length > mark && Arrays.equals(text, 0, mark, UTF_8_MARK, 0, mark)
@@ -56,8 +58,8 @@ public final class SavedText {
     }
 
     /**
-     * Nearly all bytes can be read as UTF-16, random ones too, and those may begin like a mark. Secrets and keys are
-     * mostly ASCII.
+     * Returns whether the decoded text is mostly ASCII, as secrets and keys are. Almost any bytes are valid UTF-16, and
+     * random bytes can start like a byte order mark.
      */
     private static boolean isMeant(String text) {
         return 2 * text.chars().filter(c -> c > 0 && c < 0x80).count() > text.length();

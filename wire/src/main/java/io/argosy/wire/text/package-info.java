@@ -1,5 +1,6 @@
 /**
- * Text in the files of people: secrets, keys and certificates as editors and shells save them. Knows no other package.
+ * Reads secrets, keys and certificates from text files in the encodings that editors and shells produce. The package
+ * depends on no other package.
  */
 @NullMarked
 package io.argosy.wire.text;

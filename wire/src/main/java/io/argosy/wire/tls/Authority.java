@@ -20,14 +20,15 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Signs certificates for servers and for users. They have all that strict clients look for, such as those in Python.
+ * A certificate authority (CA) that issues server and user certificates. The certificates have all the extensions that
+ * strict clients, such as Python's, require.
  *
- * @param key to be kept secret
- * @param certificate what clients and servers trust
+ * @param key the CA's private key
+ * @param certificate the CA certificate that clients and servers trust
  */
 public record Authority(PrivateKey key, X509Certificate certificate) {
 
-    /** A client's clock may be slow. */
+    /** The time by which certificates are backdated, because a client's clock may be behind. */
     private static final Duration BACKDATED = Duration.ofDays(1);
 
     private static final String NAME = "Argosy";
@@ -43,13 +44,13 @@ public record Authority(PrivateKey key, X509Certificate certificate) {
     private static final int KEY_BYTES = 20;
     private static final int KEY_ID_TAG = 0x80;
 
-    /** With the key that belongs to it. */
+    /** An issued certificate and its private key. */
     public record Issued(PrivateKey key, X509Certificate certificate) {}
 
     /**
-     * One that was written before.
+     * Loads an existing CA from PEM files.
      *
-     * @throws GeneralSecurityException if it is none
+     * @throws GeneralSecurityException if the files are invalid or the key is not an EC key
      */
     public static Authority read(PemFiles files) throws IOException, GeneralSecurityException {
         PemFiles.Content content = files.read();
@@ -65,13 +66,13 @@ public record Authority(PrivateKey key, X509Certificate certificate) {
         return create(NAME, now, valid, random);
     }
 
-    /** With a name of its own. */
+    /** Creates a CA with the given common name. */
     public static Authority create(String name, Instant now, Duration valid, SecureRandom random)
             throws GeneralSecurityException {
         KeyPair keys = CertificateWriter.newKeys(random);
         List<byte[]> extensions = List.of(
                 CertificateWriter.critical(BASIC_CONSTRAINTS, Der.sequence(Der.yes())),
-                // Signs certificates and lists of those that are called back.
+                // The key usages are keyCertSign and cRLSign.
                 CertificateWriter.critical(KEY_USAGE, Der.bits(1, new byte[] {0x06})),
                 CertificateWriter.extension(SUBJECT_KEY, Der.octets(keyId(keys.getPublic()))));
         return new Authority(
@@ -80,7 +81,9 @@ public record Authority(PrivateKey key, X509Certificate certificate) {
                         .sign(keys.getPrivate(), random));
     }
 
-    /** @param host name or address by which clients reach the server; it may also be called localhost */
+    /**
+     * @param host the name or address at which clients reach the server; the certificate is also valid for localhost
+     */
     public Issued forServer(String host, Instant now, Duration valid, SecureRandom random)
             throws GeneralSecurityException {
         byte[][] names = Stream.of(host, "localhost", "127.0.0.1")
@@ -89,14 +92,17 @@ public record Authority(PrivateKey key, X509Certificate certificate) {
                 .toArray(byte[][]::new);
         return issue(
                 host,
-                List.of(SERVER, CLIENT), // Servers of a cluster call each other.
+                List.of(SERVER, CLIENT), // The servers of a cluster are also each other's clients.
                 List.of(CertificateWriter.extension(SelfSignedCertificate.ALTERNATIVE_NAMES, Der.sequence(names))),
                 now,
                 valid,
                 random);
     }
 
-    /** Whether the certificate was made by {@link #forServer}. Its name is one of a machine, and no user's. */
+    /**
+     * Returns whether {@link #forServer} issued the certificate, in which case its common name is a host and not a
+     * user.
+     */
     static boolean isForServer(X509Certificate certificate) {
         try {
             List<String> purposes = certificate.getExtendedKeyUsage();
@@ -107,7 +113,7 @@ public record Authority(PrivateKey key, X509Certificate certificate) {
                     && names.stream().anyMatch(name -> name.get(1).equals("localhost"))
                     && names.stream().anyMatch(name -> name.get(1).equals("127.0.0.1"));
         } catch (CertificateParsingException e) {
-            return false; // The handshake has refused such a one.
+            return false; // The handshake has already rejected a malformed certificate.
         }
     }
 
@@ -118,7 +124,7 @@ public record Authority(PrivateKey key, X509Certificate certificate) {
                 : Der.tagged(SelfSignedCertificate.IP_ADDRESS_TAG, address);
     }
 
-    /** Stands for a user of the cluster. */
+    /** Issues a client certificate that authenticates as the given user. */
     public Issued forUser(String name, Instant now, Duration valid, SecureRandom random)
             throws GeneralSecurityException {
         return issue(name, List.of(CLIENT), List.of(), now, valid, random);
@@ -132,7 +138,7 @@ public record Authority(PrivateKey key, X509Certificate certificate) {
         List<byte[]> extensions = Stream.concat(
                         Stream.of(
                                 CertificateWriter.critical(BASIC_CONSTRAINTS, Der.sequence()),
-                                // Signs, which is all that a key does in a handshake of today.
+                                // The key usage is digitalSignature, which is all that a modern TLS handshake needs.
                                 CertificateWriter.critical(KEY_USAGE, Der.bits(7, new byte[] {(byte) 0x80})),
                                 CertificateWriter.extension(
                                         EXTENDED_KEY_USAGE,
@@ -151,7 +157,7 @@ public record Authority(PrivateKey key, X509Certificate certificate) {
                         .sign(key, random));
     }
 
-    /** RFC 7093, section 2: the begin of a hash of the key. */
+    /** Returns the key identifier, which is a truncated SHA-256 hash of the key (RFC 7093, section 2). */
     private static byte[] keyId(PublicKey key) throws GeneralSecurityException {
         return Arrays.copyOf(MessageDigest.getInstance("SHA-256").digest(key.getEncoded()), KEY_BYTES);
     }

@@ -16,11 +16,11 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * Makes certificates of P-256 keys (RFC 5280, RFC 5758).
+ * Encodes and signs an X.509 certificate for a P-256 key (RFC 5280, RFC 5758).
  *
- * @param name common name of the subject
- * @param issuer common name of whose key signs
- * @param extensions each as {@link #extension} makes it
+ * @param name the common name of the subject
+ * @param issuer the common name of the issuer
+ * @param extensions the extensions, each encoded by {@link #extension}
  */
 record CertificateWriter(
         String name, PublicKey key, String issuer, Instant validFrom, Instant validUntil, List<byte[]> extensions) {
@@ -43,7 +43,7 @@ record CertificateWriter(
         return Der.sequence(Der.identifier(identifier), Der.octets(content));
     }
 
-    /** One that must be understood. */
+    /** Encodes a critical extension, which a verifier must understand. */
     static byte[] critical(String identifier, byte[] content) {
         return Der.sequence(Der.identifier(identifier), Der.yes(), Der.octets(content));
     }

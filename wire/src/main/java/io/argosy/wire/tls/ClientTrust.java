@@ -14,27 +14,27 @@ import javax.net.ssl.SSLSession;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * What certificates of clients are worth: those of an authority stand for users, and those of this cluster's servers
- * for them.
+ * The trust manager of a client port. It accepts user certificates from the configured CA, and the certificates of this
+ * cluster's servers.
  */
 final class ClientTrust extends SimpleTrust {
 
     private final X509ExtendedTrustManager authority;
     private final Predicate<X509Certificate> isServer;
 
-    /** @param isServer whether a certificate is one of this cluster's servers */
+    /** @param isServer tests whether a certificate belongs to a server of this cluster */
     ClientTrust(List<X509Certificate> authorities, Predicate<X509Certificate> isServer)
             throws GeneralSecurityException {
         this.authority = SimpleTrust.of(authorities);
         this.isServer = isServer;
     }
 
-    /** The certificate of a client; empty if it has shown none. */
+    /** Returns the client's certificate, or empty if it presented none. */
     static Optional<X509Certificate> shown(SSLSession session) {
         try {
             return Optional.of((X509Certificate) session.getPeerCertificates()[0]);
         } catch (SSLPeerUnverifiedException e) {
-            return Optional.empty(); // Java's way to say that there is none.
+            return Optional.empty(); // The JDK throws this exception when the peer has no certificate.
         }
     }
 

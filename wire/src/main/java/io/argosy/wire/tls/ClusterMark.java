@@ -18,22 +18,22 @@ import java.util.stream.IntStream;
 import javax.net.ssl.SSLEngine;
 
 /**
- * What tells certificates of one cluster from all others: an extension with the HMAC of the certificate's public key,
- * under a key that only the cluster's processes have. While that key is being changed, a process has two, and its
- * certificate both marks: one in common is enough. Names and dates do not count, so nothing expires.
+ * Creates and verifies cluster certificates. Such a certificate is self-signed and has a mark: an extension with the
+ * HMAC of its public key, keyed with a key derived from the cluster secret. During a secret rotation, a certificate has
+ * one mark for each secret, and one match is enough. Names and dates are not checked, so the certificates never expire.
  */
 final class ClusterMark {
 
     /**
-     * One for each key, of which a secret file with a byte order mark has up to three. Of the arc for UUIDs, which need
-     * no registration (ITU-T X.667).
+     * The extension OIDs, one for each key; a secret file with a byte order mark yields up to three keys. The OIDs are
+     * in the UUID arc, which needs no registration (ITU-T X.667).
      */
     private static final List<String> EXTENSIONS = List.of(
             "2.25.70934215821370920908657397692670479290",
             "2.25.70934215821370920908657397692670479291",
             "2.25.70934215821370920908657397692670479292");
 
-    /** Any time will do. */
+    /** An arbitrary issue date, because dates are not checked. */
     private static final Instant MADE = Instant.parse("2026-01-01T00:00:00Z");
 
     private static final int NAME_BYTES = 8;
@@ -44,7 +44,10 @@ final class ClusterMark {
         this.keys = keys.stream().map(byte[]::clone).toList();
     }
 
-    /** What operators tell the keys apart by, in their order. Like a mark, it says nothing of the key. */
+    /**
+     * Returns a fingerprint of each key, in order, by which operators tell the keys apart. A fingerprint reveals
+     * nothing about its key.
+     */
     List<ByteString> names() {
         byte[] what = "name of this key".getBytes(StandardCharsets.US_ASCII);
         return keys.stream()
@@ -78,7 +81,7 @@ final class ClusterMark {
         }
     }
 
-    /** Whether a process of this cluster has made the certificate. */
+    /** Returns whether a process of this cluster created the certificate. */
     boolean isOn(X509Certificate certificate) {
         List<byte[]> shown = marks(certificate);
         return keys.stream()
@@ -93,7 +96,7 @@ final class ClusterMark {
                 .toList();
     }
 
-    /** gRPC looks for the status among the causes, and gives it to the calls. */
+    /** Returns a handshake failure with a gRPC status as its cause, which gRPC then reports to the calls. */
     static CertificateException refusal(Status status, String reason) {
         return new CertificateException(reason, status.withDescription(reason).asRuntimeException());
     }

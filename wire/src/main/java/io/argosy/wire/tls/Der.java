@@ -8,7 +8,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
-/** Writes DER (X.690), as much of it as certificates need: the JDK has no public interface that makes them. */
+/** Encodes the subset of DER (X.690) that certificates need. The JDK has no public API for creating certificates. */
 final class Der {
 
     private static final int BOOLEAN = 0x01;
@@ -25,7 +25,7 @@ final class Der {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyyMMddHHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-    /** Certificates write earlier times with two digits for the year (RFC 5280, section 4.1.2.5). */
+    /** Certificates encode times before this instant with a two-digit year (RFC 5280, section 4.1.2.5). */
     private static final Instant LONG_YEARS = Instant.parse("2050-01-01T00:00:00Z");
 
     private Der() {}
@@ -62,16 +62,16 @@ final class Der {
                 (shortYear ? text.substring(2) : text).getBytes(StandardCharsets.US_ASCII));
     }
 
-    /** @param unusedBits in the last byte */
+    /** @param unusedBits the number of unused bits in the last byte */
     static byte[] bits(int unusedBits, byte[] content) {
         return tagged(BIT_STRING, new byte[] {(byte) unusedBits}, content);
     }
 
-    /** @param dotted such as {@code 2.5.4.3} */
+    /** @param dotted an object identifier such as {@code 2.5.4.3} */
     static byte[] identifier(String dotted) {
         String[] arcs = dotted.split("\\.", -1);
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        // The first two arcs are one number.
+        // DER encodes the first two arcs as one number.
         base128(out, new BigInteger(arcs[0]).multiply(BigInteger.valueOf(40)).add(new BigInteger(arcs[1])));
         for (int i = 2; i < arcs.length; i++) {
             base128(out, new BigInteger(arcs[i]));
@@ -79,7 +79,7 @@ final class Der {
         return tagged(OBJECT_IDENTIFIER, out.toByteArray());
     }
 
-    /** Seven bits a byte, highest first; all but the last byte have their highest bit set. */
+    /** Writes seven bits per byte, most significant first, and sets the high bit of every byte except the last. */
     private static void base128(ByteArrayOutputStream out, BigInteger value) {
         for (int group = Math.max(0, value.bitLength() - 1) / 7; group >= 0; group--) {
             int bits = value.shiftRight(7 * group).intValue() & 0x7f;

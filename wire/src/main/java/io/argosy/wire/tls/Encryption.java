@@ -8,15 +8,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How a server encrypts its connections.
+ * The TLS configuration of a server.
  *
- * @param files what clients are shown; empty: a certificate that is made at start
- * @param authority PEM file; a client that shows a certificate of it is the user whose name that has. Empty: no client
- *     is asked for one
- * @param clients with clients
- * @param peers with other servers of the cluster, and with tools: whether certificates of their own making count beside
- *     those of an authority
- * @param peerFiles certificates for other servers and tools; empty: one that is made at start
+ * @param files the certificate for the client port; if empty, a self-signed certificate is generated at startup
+ * @param authority the PEM file of the CA whose client certificates authenticate users; if empty, no client certificate
+ *     is requested
+ * @param clients whether clients must use TLS
+ * @param peers whether other servers and tools must have a CA-issued certificate, or may use a self-signed cluster
+ *     certificate
+ * @param peerFiles the certificates for connections with other servers and tools; if empty, a cluster certificate is
+ *     generated at startup
  */
 public record Encryption(
         Optional<PemFiles> files,
@@ -28,10 +29,10 @@ public record Encryption(
     public static final Encryption DEFAULT = new Encryption(Optional.empty(), TlsUse.REQUIRED);
 
     /**
-     * As a configuration has it.
+     * Creates the settings from configuration values.
      *
-     * @param own for other servers; counts together with the authority of all
-     * @param peers counts with an authority alone
+     * @param own the certificate to present to other servers, used only if {@code authority} is set
+     * @param peers the policy for peers, used only if {@code authority} is set
      */
     public static Encryption of(
             Optional<PemFiles> files,
@@ -48,21 +49,21 @@ public record Encryption(
                 own.flatMap(shown -> authority.map(all -> new PeerFiles(shown, all))));
     }
 
-    /** With certificates of their own making between servers. */
+    /** Creates settings that use self-signed cluster certificates between servers. */
     public Encryption(Optional<PemFiles> files, Optional<Path> authority, TlsUse clients, TlsUse peers) {
         this(files, authority, clients, peers, Optional.empty());
     }
 
-    /** With plaintext for clients that want it. */
+    /** Creates settings that also allow plaintext clients. */
     public Encryption(Optional<PemFiles> files, TlsUse peers) {
         this(files, Optional.empty(), TlsUse.PREFERRED, peers);
     }
 
     /**
-     * What others will not like about certificates that can be used, a line each.
+     * Returns one warning for each reason why peers or clients would reject the configured certificates.
      *
-     * @param forPeers hosts at which other servers and tools reach this one
-     * @param forClients the same for clients
+     * @param forPeers the hosts at which other servers and tools reach this server
+     * @param forClients the hosts at which clients reach this server
      */
     public List<String> warnings(List<String> forPeers, List<String> forClients)
             throws IOException, GeneralSecurityException {

@@ -11,33 +11,38 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides by the first byte of a connection: a TLS handshake record starts with 0x16, HTTP/2 with the letter P, a frame
- * of a classic client with 0. Bytes that are none of these go the plaintext way, where HTTP/2 refuses them and closes
- * that connection.
+ * Detects the protocol of a connection from its first byte: 0x16 for a TLS handshake, the letter P for HTTP/2, and 0
+ * for a remoting frame. Any other byte is treated as plaintext HTTP/2, whose handler then closes the connection.
  */
 public abstract class FirstByte extends ByteToMessageDecoder {
 
     private static final int TLS_HANDSHAKE = 0x16;
     private static final int FRAME = 0;
 
-    /** A connection that is not let in; longer ones would take the places of others that should hear it too. */
+    /**
+     * The time for which a rejected connection stays open to receive its error. A longer time would use up the slots
+     * that other rejected connections need.
+     */
     private static final long TOLD_WITHIN_SECONDS = 3;
 
     private ProtocolNegotiationEvent negotiation = InternalProtocolNegotiationEvent.getDefault();
 
-    /** Ends with one of {@link #letIn} and {@link #turnAway}. */
+    /** Handles the detected protocol. An implementation must call either {@link #letIn} or {@link #turnAway}. */
     protected abstract void decided(ChannelHandlerContext channel, boolean encrypted);
 
     /**
-     * A zero byte came first: a frame of classic clients is shorter than 16 MiB.
+     * Handles a connection that starts with a zero byte, as every remoting frame below 16 MiB does.
      *
-     * @return false if such clients go the plaintext way, too
+     * @return false to treat the connection as plaintext HTTP/2 instead
      */
     protected boolean tookFrames(ChannelHandlerContext channel) {
         return false;
     }
 
-    /** gRPC has begun to negotiate; what this returns goes to the handler that is let in. */
+    /**
+     * Called when gRPC starts the protocol negotiation. The returned event is passed to the next handler once the
+     * connection is accepted.
+     */
     protected ProtocolNegotiationEvent begun(ProtocolNegotiationEvent event) {
         return event;
     }
@@ -48,9 +53,9 @@ public abstract class FirstByte extends ByteToMessageDecoder {
     }
 
     /**
-     * Tells the caller why its calls fail.
+     * Rejects the connection, so that its calls fail with the given reason.
      *
-     * @param reason in ASCII
+     * @param reason the error message, in ASCII
      */
     protected final void turnAway(ChannelHandlerContext channel, boolean encrypted, SslContext context, String reason) {
         channel.pipeline().addAfter(channel.name(), null, new TurnedAway(reason));
@@ -60,7 +65,7 @@ public abstract class FirstByte extends ByteToMessageDecoder {
         endLater(channel);
     }
 
-    /** For a connection that has no place. */
+    /** Closes a rejected connection after a short delay. */
     protected static void endLater(ChannelHandlerContext channel) {
         Runnable end = () -> {
             var unused = channel.channel().close();
@@ -74,11 +79,11 @@ public abstract class FirstByte extends ByteToMessageDecoder {
         if (first != FRAME || !tookFrames(channel)) {
             decided(channel, first == TLS_HANDSHAKE);
         }
-        // Hands the bytes that it has collected, the first one included, to the next handler.
+        // Removing this decoder passes the buffered bytes, including the first byte, to the next handler.
         channel.pipeline().remove(this);
     }
 
-    /** gRPC starts a negotiation with this event; it waits until the negotiating handler is there. */
+    /** Holds back gRPC's negotiation event until the handler for the detected protocol is installed. */
     @Override
     public final void userEventTriggered(ChannelHandlerContext channel, Object event) throws Exception {
         if (event instanceof ProtocolNegotiationEvent started) {

@@ -2,7 +2,10 @@ package io.argosy.wire.tls;
 
 import java.util.Optional;
 
-/** Tells a certificate that is no good from a wrong cluster secret: both end a call in the same way. */
+/**
+ * Distinguishes an invalid peer certificate from a wrong cluster secret, because both fail a call with the same status
+ * code.
+ */
 public final class OtherCertificate {
 
     static final String REFUSED = "the certificate of the other side is not acceptable";
@@ -10,8 +13,8 @@ public final class OtherCertificate {
     private OtherCertificate() {}
 
     /**
-     * @param failure what a call to another server ended with, as text
-     * @return what is wrong with the certificate of that server; empty if it is something else
+     * @param failure the error message of a call to another server
+     * @return the problem with that server's certificate, or empty if the call failed for another reason
      */
     public static Optional<String> problem(String failure) {
         int begin = failure.indexOf(REFUSED);

@@ -6,17 +6,17 @@ import java.security.GeneralSecurityException;
 import java.util.Optional;
 
 /**
- * Certificates for connections between servers, from an authority of the user.
+ * The files for using CA-issued certificates between servers.
  *
- * @param own what this process shows, with the names by which the others reach it
- * @param authority PEM; what it has signed is taken from others
+ * @param own this process's certificate, which must include the host names at which other servers reach it
+ * @param authority the PEM file of the CA whose certificates are accepted from other servers
  */
 public record PeerFiles(PemFiles own, Path authority) {
 
     /**
-     * Why servers with the same authority refuse the own certificate; empty if they take it.
+     * Returns why servers that trust the same CA would reject this certificate, or empty if they would accept it.
      *
-     * @param host at which they reach this server; empty: whatever its names are
+     * @param host the host at which they reach this server, or empty to skip host name verification
      */
     public Optional<String> refusal(Optional<String> host) throws IOException, GeneralSecurityException {
         return Rehearsal.refusal(

@@ -22,9 +22,9 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A listener for servers of the cluster and its tools: TLS alone, and little of {@link Strangers}. A caller is one
- * until it has shown that it knows the cluster's secret: with the mark on its certificate, or else with the proof that
- * follows. An authority may sign for others as well.
+ * The protocol negotiator of the port for servers and tools. It requires TLS, and applies the limits of
+ * {@link Strangers} until the caller has authenticated, either with a cluster certificate or with the challenge that
+ * follows the handshake. A CA-issued certificate alone is not enough, because the CA may also sign for other parties.
  */
 final class PeerListening implements InternalProtocolNegotiator.ProtocolNegotiator {
 
@@ -42,8 +42,8 @@ final class PeerListening implements InternalProtocolNegotiator.ProtocolNegotiat
     private final Strangers strangers = new Strangers();
 
     /**
-     * @param context for a connection that begins now
-     * @param isMarked whether the caller's certificate was made with the cluster's secret
+     * @param context supplies the current TLS context for each new connection
+     * @param isMarked tests whether the caller presented a certificate derived from the cluster secret
      */
     PeerListening(
             Supplier<SslContext> context, Predicate<SSLSession> isMarked, BiConsumer<SocketAddress, String> refusals) {
@@ -56,7 +56,7 @@ final class PeerListening implements InternalProtocolNegotiator.ProtocolNegotiat
         return callerOf(attributes)::end;
     }
 
-    /** The caller has proved that it knows the cluster's secret. */
+    /** Lifts the limits of a connection whose caller has authenticated with the cluster secret. */
     static void proved(Attributes attributes) {
         callerOf(attributes).isKnown();
         Objects.requireNonNull(attributes.get(LARGE_FRAMES)).enable();
@@ -70,14 +70,17 @@ final class PeerListening implements InternalProtocolNegotiator.ProtocolNegotiat
         return caller;
     }
 
-    /** The cause that says most: those around it only tell that there was one. */
+    /**
+     * Describes a handshake failure by its certificate error or root cause, because the wrapping exceptions add no
+     * information.
+     */
     private static String reason(Throwable failure) {
         Throwable cause = failure;
         while (cause.getCause() != null && !(cause instanceof CertificateException)) {
             cause = cause.getCause();
         }
         String text = cause.getMessage() == null ? cause.toString() : cause.getMessage();
-        // A stranger's certificate may be cited in it.
+        // The message may quote an untrusted certificate.
         String shown = text.replaceAll("[^\\x20-\\x7e]", "?");
         return "the TLS handshake failed: " + shown.substring(0, Math.min(REASON_CHARS_MAX, shown.length()));
     }
@@ -92,7 +95,7 @@ final class PeerListening implements InternalProtocolNegotiator.ProtocolNegotiat
         return new Newcomer(grpcHandler);
     }
 
-    /** It holds nothing. */
+    /** Does nothing, because the negotiator holds no resources. */
     @Override
     public void close() {}
 

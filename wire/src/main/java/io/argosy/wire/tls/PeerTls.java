@@ -37,9 +37,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * TLS between the servers of one cluster. There is no authority and nothing to set up: both sides show a certificate
- * that was made with the cluster's key ({@link ClusterMark}), and check the other's in the handshake. For those who
- * must, there are certificates from an authority, with names, in its place or beside it.
+ * Mutual TLS between the servers of a cluster. By default, it needs no CA and no setup: both sides present a
+ * certificate derived from the cluster secret ({@link ClusterMark}) and verify the other side's certificate. CA-issued
+ * certificates with host names can be used instead or in addition.
  */
 public final class PeerTls {
 
@@ -51,22 +51,25 @@ public final class PeerTls {
     private final Optional<PeerFiles> files;
     private final TlsUse use;
 
-    /** Servers whose port for clients has shown the mark. Nothing less is taken there from then on. */
+    /**
+     * The servers whose client port has presented a cluster certificate. No other certificate is accepted from them
+     * afterward.
+     */
     private final Set<String> proven = ConcurrentHashMap.newKeySet();
 
     private volatile Keys keys;
 
-    // Guarded by this.
+    // The following fields are guarded by this.
     private List<byte[]> secrets;
     private List<String> read;
     private Optional<Issued> issued;
     private String problem = "";
 
-    /** For connections that begin now. */
+    /** The certificates and TLS contexts for new connections. */
     private record Keys(
             ClusterMark mark, Content marked, SslContext asServer, SslContext asClient, SslContext toClientPorts) {}
 
-    /** What the files of an authority hold. */
+    /** The CA-issued certificate and the trusted CA certificates, as loaded from their files. */
     private record Issued(Content own, List<X509Certificate> authorities) {}
 
     private PeerTls(List<byte[]> secrets, Optional<PeerFiles> files, TlsUse use, SecureRandom random)
@@ -81,9 +84,9 @@ public final class PeerTls {
     }
 
     /**
-     * With a certificate that is made now.
+     * Creates an instance with a newly generated cluster certificate.
      *
-     * @param keys that all processes of the cluster have, and no others; one in common with the other side is enough
+     * @param keys the keys derived from the cluster secrets; two peers need one key in common
      */
     public static PeerTls of(List<byte[]> keys, SecureRandom random) {
         try {
@@ -93,16 +96,16 @@ public final class PeerTls {
         }
     }
 
-    /** Of a server that is alone. */
+    /** Creates an instance with a single key, for a standalone server. */
     public static PeerTls of(byte[] key, SecureRandom random) {
         return of(List.of(key), random);
     }
 
     /**
-     * With certificates of an authority.
+     * Creates an instance with CA-issued certificates.
      *
-     * @param use whether marked certificates count as well, which those have that do not know the authority yet
-     * @throws GeneralSecurityException if the files cannot be used, with the reason
+     * @param use whether to also accept cluster certificates, from peers that are not yet configured with the CA
+     * @throws GeneralSecurityException if the files are invalid
      */
     public static PeerTls of(List<byte[]> keys, PeerFiles files, TlsUse use, SecureRandom random)
             throws IOException, GeneralSecurityException {
@@ -130,7 +133,7 @@ public final class PeerTls {
                 PemText.certificates(files.get().authority(), texts.get(2))));
     }
 
-    /** From now on these count, for connections that begin. */
+    /** Replaces the keys for new connections. */
     public synchronized void know(List<byte[]> changed) {
         try {
             keys = make(changed, issued);
@@ -140,13 +143,16 @@ public final class PeerTls {
         }
     }
 
-    /** Tells the secrets apart that count now, the newest last, and opens nothing. */
+    /**
+     * Returns the fingerprints of the accepted secrets, with the newest last. The fingerprints are safe to disclose.
+     */
     public List<ByteString> secretNames() {
         return keys.mark.names();
     }
 
     /**
-     * Takes files that have changed. If they cannot be used, those before still count. To be called every second or so.
+     * Reloads the certificate files if they have changed, and keeps the previous certificates if the files are invalid.
+     * Call this about once a second.
      */
     public synchronized void look() {
         try {
@@ -200,65 +206,64 @@ public final class PeerTls {
     }
 
     /**
-     * Makes a listener take TLS alone, and little of strangers.
+     * Makes a listener require TLS and limit unauthenticated connections.
      *
-     * @param refusals hears of callers that are refused, with the reason; on network threads
+     * @param refusals called on network threads with the address of each rejected caller and the reason
      */
     public void on(NettyServerBuilder listener, BiConsumer<SocketAddress, String> refusals) {
         listener.protocolNegotiator(new PeerListening(() -> keys.asServer, this::isServer, refusals))
                 .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** Ends the connection that has these attributes, which a listener made by {@link #on} gave it. */
+    /** Returns an action that closes the connection with these attributes, which must belong to a peer listener. */
     public static Runnable endOf(Attributes attributes) {
         return PeerListening.endOf(attributes);
     }
 
     /**
-     * The caller on the connection that has these attributes has proved that it belongs to the cluster: it may say what
-     * it wants.
+     * Lifts the limits of the connection with these attributes, whose caller has authenticated with the cluster secret.
      */
     public static void proved(Attributes attributes) {
         PeerListening.proved(attributes);
     }
 
-    /** Makes a channel to another server's port for its peers speak TLS. */
+    /** Enables TLS on a channel to another server's peer port. */
     public void on(NettyChannelBuilder channel) {
         InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
                 channel, new Dialing.Factory(() -> keys.asClient, true));
     }
 
-    /**
-     * Makes a channel to another server's port for clients speak TLS. That port shows the mark to those that ask for
-     * it.
-     */
+    /** Enables TLS on a channel to another server's client port, and requests that server's cluster certificate. */
     public void onClientPort(NettyChannelBuilder channel) {
         InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
                 channel, new Dialing.Factory(() -> keys.toClientPorts, false));
     }
 
-    /** What a port for clients shows: this certificate to them, and the mark to other servers. */
+    /**
+     * Returns the TLS settings of a client port, which presents the given certificate to clients and the cluster
+     * certificate to other servers.
+     */
     public SslContextBuilder clientPort(Content shown) {
         return SslContextBuilder.forServer(new TwoCertificates(() -> keys.marked, shown, Kind.ISSUED));
     }
 
     /**
-     * Makes a port for clients ask for certificates, and refuse those that are neither of the authorities nor of this
-     * cluster.
+     * Makes a client port request client certificates, and reject certificates that are from neither the given CAs nor
+     * this cluster.
      */
     public void knowUsers(SslContextBuilder clientPort, List<X509Certificate> authorities)
             throws GeneralSecurityException {
         clientPort.clientAuth(ClientAuth.OPTIONAL).trustManager(new ClientTrust(authorities, this::isServer));
     }
 
-    /** The user that the certificate of a client stands for; empty if it has shown none, or is a server. */
+    /** Returns the user named by the client's certificate, or empty if the caller presented none or is a server. */
     public Optional<String> user(SSLSession session) {
         return ClientTrust.shown(session)
                 .filter(certificate -> !isServer(certificate) && !Authority.isForServer(certificate))
                 .flatMap(ClientTrust::commonName);
     }
 
-    /** Whether the caller has shown a certificate of this cluster's servers. */
+    /** Returns whether the caller presented a cluster certificate. */
     public boolean isServer(SSLSession session) {
         return ClientTrust.shown(session).filter(this::isServer).isPresent();
     }
@@ -268,9 +273,9 @@ public final class PeerTls {
     }
 
     /**
-     * Another server's port for clients. That of the release before this one does not know what it is asked for, and
-     * shows what clients get; it can do so only until it has shown the mark once. Once that release is gone, nothing
-     * else need be taken.
+     * Verifies the client port of another server. A server of the previous release ignores the request for its cluster
+     * certificate, so any certificate is accepted until that server has presented a cluster certificate once. This
+     * exception is needed only while the previous release is supported.
      */
     private final class ClientPortTrust extends SimpleTrust {
 
@@ -293,7 +298,7 @@ public final class PeerTls {
             if (mark.isOn(chain[0])) {
                 proven.add(server);
             } else if (proven.contains(server)) {
-                // Callers then try other replicas.
+                // The status UNAVAILABLE makes callers try other replicas.
                 throw ClusterMark.refusal(
                         Status.UNAVAILABLE,
                         "the server at " + server
@@ -304,15 +309,15 @@ public final class PeerTls {
     }
 
     /**
-     * Begins each connection with what counts then.
+     * Negotiates TLS for each outbound connection with the current certificates.
      *
-     * @param context for a connection that begins now
+     * @param context supplies the current TLS context
      * @param largeFrames whether the connection mostly carries large frames
      */
     private record Dialing(Supplier<SslContext> context, boolean largeFrames)
             implements InternalProtocolNegotiator.ProtocolNegotiator {
 
-        /** One negotiator for each channel. */
+        /** Creates one negotiator for each channel. */
         record Factory(Supplier<SslContext> context, boolean largeFrames)
                 implements InternalProtocolNegotiator.ClientFactory {
 
@@ -321,14 +326,14 @@ public final class PeerTls {
                 return new Dialing(context, largeFrames);
             }
 
-            /** Addresses of servers always have a port. */
+            /** Returns no default port, because server addresses always include a port. */
             @Override
             public int getDefaultPort() {
                 return 0;
             }
         }
 
-        /** With the name that was dialed, for certificates that have names. */
+        /** Returns a negotiator for the current context, which checks host names against the name that was dialed. */
         private InternalProtocolNegotiator.ProtocolNegotiator now() {
             return InternalProtocolNegotiators.tls(context.get(), null, null);
         }
@@ -346,7 +351,7 @@ public final class PeerTls {
             return now().newHandler(grpcHandler);
         }
 
-        /** It holds nothing. */
+        /** Does nothing, because the negotiator holds no resources. */
         @Override
         public void close() {}
     }

@@ -11,8 +11,8 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Takes other servers and tools that have a certificate of an authority, and perhaps those with the mark of the
- * cluster.
+ * The trust manager for other servers and tools. It accepts CA-issued certificates and, optionally, cluster
+ * certificates.
  */
 final class PeerTrust extends SimpleTrust {
 
@@ -21,8 +21,8 @@ final class PeerTrust extends SimpleTrust {
     private final X509Certificate[] issuers;
 
     /**
-     * @param mark that counts as well
-     * @param marked any certificate with the mark; all have the same issuer
+     * @param mark the verifier of cluster certificates, or empty if they are not accepted
+     * @param marked any cluster certificate, used for the issuer name that all of them share
      */
     PeerTrust(List<X509Certificate> authorities, Optional<ClusterMark> mark, X509Certificate marked)
             throws GeneralSecurityException {
@@ -67,7 +67,7 @@ final class PeerTrust extends SimpleTrust {
                 Status.UNAUTHENTICATED, OtherCertificate.REFUSED + " peer.tlsAuthority here: " + why.getMessage());
     }
 
-    /** So that a caller with two certificates knows which one to show. */
+    /** Lists the accepted issuers, so that a caller with two certificates knows which certificate to present. */
     @Override
     public X509Certificate[] getAcceptedIssuers() {
         return issuers.clone();

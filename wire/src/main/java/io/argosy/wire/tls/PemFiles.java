@@ -12,14 +12,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A certificate that the user has.
+ * The paths of an operator-provided certificate chain and its private key.
  *
- * @param certificateChain PEM, own certificate first
- * @param key PEM, not encrypted
+ * @param certificateChain the PEM file with the chain, leaf certificate first
+ * @param key the PEM file with the unencrypted private key
  */
 public record PemFiles(Path certificateChain, Path key) {
 
-    /** What they hold. */
+    /** The parsed certificate chain and private key. */
     public record Content(List<X509Certificate> chain, PrivateKey key) {
 
         public X509Certificate[] certificates() {
@@ -27,26 +27,26 @@ public record PemFiles(Path certificateChain, Path key) {
         }
     }
 
-    /** Empty unless there are both. */
+    /** Returns the pair of files, or empty unless both paths are given. */
     public static Optional<PemFiles> of(Optional<Path> certificateChain, Optional<Path> key) {
         return certificateChain.flatMap(chain -> key.map(its -> new PemFiles(chain, its)));
     }
 
-    /** @throws GeneralSecurityException if they cannot be used, with the reason */
+    /** @throws GeneralSecurityException if a file is invalid, or the key does not match the certificate */
     public Content read() throws IOException, GeneralSecurityException {
         return content(text(certificateChain), text(key));
     }
 
     /**
-     * Why clients that trust its authority, and check names, refuse the certificate at this host; empty if they take
-     * it.
+     * Returns why clients that trust the issuer and verify host names would reject the certificate at this host, or
+     * empty if they would accept it.
      */
     public Optional<String> refusalAt(String host) throws IOException, GeneralSecurityException {
         Content content = read();
         return Rehearsal.refusal(content, content.chain(), Optional.of(host), false);
     }
 
-    /** As {@link #read}, of files that were read before. */
+    /** Parses file contents that were already read, with the same checks as {@link #read}. */
     public Content content(String chainText, String keyText) throws GeneralSecurityException {
         List<X509Certificate> chain = PemText.certificates(certificateChain, chainText);
         PrivateKey read = PemKey.read(key, keyText);
@@ -57,7 +57,7 @@ public record PemFiles(Path certificateChain, Path key) {
         return new Content(chain, read);
     }
 
-    /** Text between keys and certificates may be in any encoding. */
+    /** Reads a PEM file as ISO-8859-1, because the text between its blocks can be in any encoding. */
     public static String text(Path file) throws IOException {
         return new String(SavedText.plain(Files.readAllBytes(file)), StandardCharsets.ISO_8859_1);
     }

@@ -15,16 +15,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads private keys: PKCS #8, and the older forms that many programs write. Java knows the first one alone, so the
- * others are wrapped into it (RFC 5208; RFC 8017, appendix A.1.2; RFC 5915).
+ * Parses PEM private keys in PKCS #8 and in the older RSA and EC formats. Java reads only PKCS #8, so the older formats
+ * are wrapped in it (RFC 5208; RFC 8017, appendix A.1.2; RFC 5915).
  */
 final class PemKey {
 
-    /** With the kind of the key, and its headers and content. */
+    /** Matches a private key block. Group 1 is the key type, and group 2 holds the headers and content. */
     private static final Pattern BLOCK =
             Pattern.compile("-BEGIN ([^-\\r\\n]*)PRIVATE KEY-+\\s(.*?)-+END ", Pattern.DOTALL);
 
-    /** In the headers of older forms. */
+    /** Marks a password-protected key, in the block type or in the headers of the older formats. */
     private static final String ENCRYPTED = "ENCRYPTED";
 
     private static final byte[] NO_PARAMETERS = {0x05, 0x00};
@@ -36,10 +36,10 @@ final class PemKey {
     private PemKey() {}
 
     /**
-     * The first key of a file that may have other things too.
+     * Parses the first private key in a PEM file, which can also contain other blocks.
      *
-     * @param file for what is told about it
-     * @throws GeneralSecurityException if servers and clients cannot use it, with what helps
+     * @param file the path, for error messages
+     * @throws GeneralSecurityException if the key is missing, encrypted, corrupt or of an unsupported type
      */
     static PrivateKey read(Path file, String text) throws GeneralSecurityException {
         Matcher block = BLOCK.matcher(text);
@@ -73,7 +73,7 @@ final class PemKey {
         return Der.sequence(Der.integer(BigInteger.ZERO), algorithm, Der.octets(content));
     }
 
-    /** Its place is after version and number. */
+    /** Returns the curve parameter of an EC key, which follows the version and the private value. */
     private static byte[] curve(ByteBuffer key) {
         element(key);
         while (true) {
@@ -88,7 +88,7 @@ final class PemKey {
         }
     }
 
-    /** Goes to the content of the next element. */
+    /** Reads the tag and length of the next DER element, and returns the length. */
     private static int element(ByteBuffer in) {
         in.get();
         int length = in.get() & 0xff;
@@ -109,7 +109,7 @@ final class PemKey {
         return (key.isPresent() ? key : key("RSA", content)).orElseThrow(() -> unusable(file));
     }
 
-    /** Empty if it is of another algorithm. */
+    /** Decodes the key, or returns empty if it is not a valid key of this algorithm. */
     private static Optional<PrivateKey> key(String algorithm, PKCS8EncodedKeySpec content)
             throws GeneralSecurityException {
         try {

@@ -16,12 +16,12 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Keys and certificates as text, which is what servers and clients of all languages read. */
+/** Encodes keys and certificates in the PEM format, and parses PEM certificates. */
 public final class PemText {
 
     private static final int LINE_CHARS = 64;
 
-    /** Some programs write more words there, such as TRUSTED CERTIFICATE. */
+    /** Matches a certificate block, including variants such as TRUSTED CERTIFICATE. */
     private static final Pattern CERTIFICATE =
             Pattern.compile("-BEGIN [^-\\r\\n]*CERTIFICATE[^-\\r\\n]*-+\\s([^-]+)-+END ");
 
@@ -31,7 +31,7 @@ public final class PemText {
         return text("CERTIFICATE", certificate.getEncoded());
     }
 
-    /** As PKCS #8. */
+    /** Encodes the key as PKCS #8. */
     public static String of(PrivateKey key) {
         return text("PRIVATE KEY", key.getEncoded());
     }
@@ -43,11 +43,11 @@ public final class PemText {
     }
 
     /**
-     * The certificates of a file that may have other things too, such as a key, or text between them.
+     * Parses all certificates in a PEM file, and ignores keys and any other text.
      *
-     * @param file for what is told about it
-     * @return at least one
-     * @throws GeneralSecurityException if there is none, or one cannot be read
+     * @param file the path, for error messages
+     * @return at least one certificate
+     * @throws GeneralSecurityException if the file has no certificate or a corrupt certificate
      */
     public static List<X509Certificate> certificates(Path file, String text) throws GeneralSecurityException {
         CertificateFactory factory = CertificateFactory.getInstance("X.509");
@@ -67,7 +67,7 @@ public final class PemText {
         return found;
     }
 
-    /** Whether a key is that of a certificate. */
+    /** Returns whether the private key matches the certificate's public key. */
     static boolean isPair(X509Certificate certificate, PrivateKey key) throws GeneralSecurityException {
         PublicKey shown = certificate.getPublicKey();
         if (shown instanceof RSAKey one && key instanceof RSAKey other) {

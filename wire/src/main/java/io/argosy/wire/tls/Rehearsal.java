@@ -19,19 +19,19 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** A handshake in memory, which shows before a start what the other side will say of a certificate. */
+/** Runs an in-memory TLS handshake to find out, before startup, whether peers will accept a certificate. */
 final class Rehearsal {
 
-    /** A flight has certificates of both sides at most. */
+    /** The buffer size for one flight of handshake messages, enough for the certificates of both sides. */
     private static final int FLIGHT_BYTES = 1 << 18;
 
     private Rehearsal() {}
 
     /**
-     * @param authorities that the other side trusts
-     * @param host at which the server is dialed; empty: its names do not count
-     * @param mutual whether the server calls others with the same certificate
-     * @return why it is refused; empty if it is taken
+     * @param authorities the CA certificates that the other side trusts
+     * @param host the host name to verify, or empty to skip host name verification
+     * @param mutual whether the certificate is also checked as a client certificate
+     * @return the reason for the rejection, or empty if the certificate is accepted
      */
     static Optional<String> refusal(
             Content own, List<X509Certificate> authorities, Optional<String> host, boolean mutual)
@@ -73,7 +73,7 @@ final class Rehearsal {
         }
     }
 
-    /** @return whether it had something to do */
+    /** Advances one side of the handshake as far as possible, and returns whether it made progress. */
     private static boolean turn(SSLEngine side, ByteBuffer in, ByteBuffer out) throws SSLException {
         boolean moved = false;
         while (true) {

@@ -13,14 +13,14 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * A fresh key and a certificate that it signs itself.
+ * A newly generated private key and its self-signed certificate.
  *
- * @param key stays in this process
+ * @param key the private key, which never leaves this process
  */
 public record SelfSignedCertificate(PrivateKey key, X509Certificate certificate) {
 
     private static final Duration VALID = Duration.ofDays(3650);
-    /** A client's clock may be slow. */
+    /** The time by which the certificate is backdated, because a client's clock may be behind. */
     private static final Duration BACKDATED = Duration.ofDays(1);
 
     static final int DNS_NAME_TAG = 0x82;
@@ -28,9 +28,9 @@ public record SelfSignedCertificate(PrivateKey key, X509Certificate certificate)
     static final String ALTERNATIVE_NAMES = "2.5.29.17";
 
     /**
-     * Valid from a day ago for ten years, for {@code localhost} and {@code 127.0.0.1}.
+     * Creates a certificate for {@code localhost} and {@code 127.0.0.1} that is valid from one day ago for ten years.
      *
-     * @param name common name of subject and issuer
+     * @param name the common name of the subject and the issuer
      * @throws GeneralSecurityException if this JDK lacks elliptic curves
      */
     public static SelfSignedCertificate create(String name, Instant now, SecureRandom random)
@@ -42,7 +42,7 @@ public record SelfSignedCertificate(PrivateKey key, X509Certificate certificate)
         return create(name, now, random, key -> List.of(extension));
     }
 
-    /** @param extensions made from the public key */
+    /** @param extensions computes the certificate's extensions from the new public key */
     static SelfSignedCertificate create(
             String name, Instant now, SecureRandom random, Function<PublicKey, List<byte[]>> extensions)
             throws GeneralSecurityException {

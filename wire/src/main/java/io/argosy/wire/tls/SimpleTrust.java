@@ -12,16 +12,16 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/** What certificates of the other side are worth: two questions in place of the six that Java asks. */
+/** A base class for trust managers that reduces the JDK's six check methods to one for clients and one for servers. */
 abstract class SimpleTrust extends X509ExtendedTrustManager {
 
     abstract void checkClient(X509Certificate[] chain, String keyType) throws CertificateException;
 
-    /** @param engine knows the name that was dialed */
+    /** @param engine the TLS engine, which provides the host name to verify */
     abstract void checkServer(X509Certificate[] chain, String keyType, Optional<SSLEngine> engine)
             throws CertificateException;
 
-    /** The JDK's own checks, of dates, names and purposes, for certificates of these authorities. */
+    /** Returns the JDK's trust manager for these CAs, which checks validity dates, host names and key usage. */
     static X509ExtendedTrustManager of(List<X509Certificate> authorities) throws GeneralSecurityException {
         KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
         try {
@@ -77,8 +77,8 @@ abstract class SimpleTrust extends X509ExtendedTrustManager {
     }
 
     /**
-     * Names none: a client shows no certificate if its issuer is not named, and servers may have theirs from no
-     * authority.
+     * Returns no issuers. A client withholds its certificate if the list is nonempty and lacks its issuer, and servers
+     * may have self-signed certificates.
      */
     @Override
     public X509Certificate[] getAcceptedIssuers() {

@@ -12,21 +12,24 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Connections of one port whose caller has not shown yet that it belongs to the cluster. There are few, none stays for
- * long, and little is taken from each. The one that has waited for longest gives way to a new one: members need
- * milliseconds, so strangers keep no member out. Any thread.
+ * Limits the number, lifetime and received bytes of the unauthenticated connections on a peer port. When the limit is
+ * reached, a new connection evicts the oldest. Cluster members authenticate within milliseconds, so other callers
+ * cannot lock them out. Thread-safe.
  */
 final class Strangers {
 
     static final int MAX = 200;
 
-    /** A handshake takes a third of it, with a long chain of certificates. */
+    /**
+     * The maximum number of bytes accepted before authentication. A handshake with a long certificate chain needs about
+     * a third of this.
+     */
     static final int BYTES_MAX = 16 << 10;
 
-    /** For the handshake, and for the proof of a caller whose certificate does not show that it belongs here. */
+    /** The time allowed for the TLS handshake and, if the caller has no cluster certificate, for authentication. */
     static final long SECONDS_MAX = 20;
 
-    /** In order of arrival; guarded by itself. */
+    /** The unauthenticated connections in order of arrival. Guarded by the set itself. */
     private final Set<Caller> unknown = new LinkedHashSet<>();
 
     Caller arrive() {
@@ -52,7 +55,7 @@ final class Strangers {
         }
     }
 
-    /** One connection; to be the first handler of its bytes. */
+    /** Enforces the limits on one connection. It must be the first handler in the pipeline. */
     final class Caller extends ChannelInboundHandlerAdapter {
 
         private volatile Optional<ChannelHandlerContext> connection = Optional.empty();
@@ -67,7 +70,7 @@ final class Strangers {
             add(this);
         }
 
-        /** It is known, or gone. */
+        /** Cancels the timeout, because the connection has authenticated or closed. */
         @Override
         public void handlerRemoved(ChannelHandlerContext context) {
             timeUp.ifPresent(timer -> timer.cancel(false));
@@ -75,7 +78,7 @@ final class Strangers {
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
-            // The last read of a handshake may bring what follows it.
+            // The limit is checked before counting, because the last read of a handshake can include application data.
             if (bytes > BYTES_MAX) {
                 ReferenceCountUtil.release(message);
                 end();
@@ -85,10 +88,7 @@ final class Strangers {
             context.fireChannelRead(message);
         }
 
-        /**
-         * From now on it may say what it wants; nothing happens the second time. At once on the connection's own
-         * thread.
-         */
+        /** Lifts the limits, immediately if called on the connection's event loop. Repeated calls have no effect. */
         void isKnown() {
             remove(this);
             connection.ifPresent(context -> {
@@ -106,7 +106,9 @@ final class Strangers {
             }
         }
 
-        /** At once for a stranger; otherwise calls that are under way may finish. */
+        /**
+         * Closes an unauthenticated connection immediately, and an authenticated connection after its in-flight calls.
+         */
         void end() {
             connection.ifPresent(context -> {
                 var unused = context.isRemoved() ? context.channel().close() : context.close();

@@ -1,12 +1,11 @@
 package io.argosy.wire.tls;
 
-/** What a server does with others that prove less than they could. */
+/** Whether a server requires the stronger form of TLS, or only prefers it. */
 public enum TlsUse {
     /**
-     * It takes them: clients without TLS, and servers without a certificate of the authority, if there is one for them.
-     * Servers without TLS are never taken.
+     * Also accepts clients without TLS, or peers without a CA-issued certificate. Peers without TLS are never accepted.
      */
     PREFERRED,
-    /** It refuses them. */
+    /** Rejects clients without TLS, or peers without a CA-issued certificate if a CA is configured. */
     REQUIRED
 }

@@ -8,8 +8,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * A connection that is not let in: its calls end with a status that says why, until it is closed. As little of HTTP/2
- * (RFC 9113, section 4.1; RFC 7541, section 6.2.2) as that takes, so that such a connection costs nearly nothing.
+ * Fails every gRPC call on a rejected connection with UNAVAILABLE and a reason, until the connection is closed. It
+ * implements only the necessary parts of HTTP/2 (RFC 9113, section 4.1; RFC 7541, section 6.2.2), so that a rejected
+ * connection uses almost no resources.
  */
 final class TurnedAway extends ByteToMessageDecoder {
 
@@ -19,14 +20,14 @@ final class TurnedAway extends ByteToMessageDecoder {
     private static final int SETTINGS = 4;
     private static final int END_OF_STREAM_AND_HEADERS = 1 | 4;
 
-    /** The header {@code :status 200} in HTTP/2's own table. */
+    /** The header {@code :status 200}, as an index into the HPACK static table. */
     private static final int STATUS_200 = 0x88;
 
     private final String reason;
     private int skippedBytes = PREFACE_BYTES;
     private boolean greeted;
 
-    /** @param reason in ASCII */
+    /** @param reason the error message, in ASCII */
     TurnedAway(String reason) {
         this.reason = reason;
     }
@@ -74,7 +75,10 @@ final class TurnedAway extends ByteToMessageDecoder {
         text(out, value);
     }
 
-    /** A length below 127 takes 7 bits, the rest of a longer one follows in groups of 7, lowest first. */
+    /**
+     * Writes an HPACK string. A length below 127 takes 7 bits, and the rest of a larger length follows in 7-bit groups,
+     * least significant first.
+     */
     private static void text(ByteBuf out, String text) {
         int more = text.length() - 127;
         out.writeByte(Math.min(127, text.length()));

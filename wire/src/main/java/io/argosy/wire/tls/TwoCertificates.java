@@ -19,8 +19,8 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows one of two certificates: that with the mark of the cluster, or one from an authority. A server shows what its
- * caller asks for in the place for the server's name, and a caller what its server can check.
+ * A key manager that presents either the cluster certificate or a CA-issued certificate. A server presents the kind
+ * that the caller requests through SNI, and a caller presents the kind that the server can verify.
  */
 final class TwoCertificates extends X509ExtendedKeyManager {
 
@@ -34,7 +34,10 @@ final class TwoCertificates extends X509ExtendedKeyManager {
             this.name = name;
         }
 
-        /** Connections that begin with it ask for this kind. Servers that have one certificate do not look at that. */
+        /**
+         * Returns a client context whose connections request this kind through SNI. Servers with a single certificate
+         * ignore the request.
+         */
         SslContext asked(SslContext client) {
             return new DelegatingSslContext(client) {
                 @Override
@@ -63,7 +66,7 @@ final class TwoCertificates extends X509ExtendedKeyManager {
     private final PemFiles.Content issued;
     private final Kind unasked;
 
-    /** @param unasked what a server shows to callers that ask for nothing */
+    /** @param unasked the kind that a server presents to callers that request neither kind */
     TwoCertificates(Supplier<PemFiles.Content> marked, PemFiles.Content issued, Kind unasked) {
         this.marked = marked;
         this.issued = issued;
@@ -100,7 +103,7 @@ final class TwoCertificates extends X509ExtendedKeyManager {
         return of(alias).key();
     }
 
-    // ---- not asked by engines ----
+    // An SSLEngine never calls the following methods.
 
     @Override
     public String[] getClientAliases(String keyType, Principal @Nullable [] issuers) {
