@@ -1,6 +1,6 @@
 package io.argosy.benchmarks;
 
-/** The longest silence between two acknowledgements. Thread-safe. */
+/** Tracks the longest gap between two consecutive acknowledgments. Thread-safe. */
 final class AckGaps {
 
     private long lastNanos;
@@ -17,7 +17,7 @@ final class AckGaps {
         count++;
     }
 
-    /** Forgets the gaps so far; the one that is under way counts in full. */
+    /** Resets the longest gap. The gap that is currently open is still measured from its start. */
     synchronized void forget() {
         longestNanos = 0;
     }

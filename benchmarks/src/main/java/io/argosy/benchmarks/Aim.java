@@ -6,13 +6,13 @@ import java.util.OptionalDouble;
 import java.util.function.Function;
 
 /**
- * What a row must show.
+ * A performance target that the benchmark report checks.
  *
- * @param row the row under which it is printed
- * @param text what is compared with what
- * @param contestants whose durability is printed, one for each side of a ratio
- * @param atLeast else at most
- * @param value empty while something is not measured
+ * @param row the ID of the benchmark scenario that the target belongs to
+ * @param text the description of the compared values
+ * @param contestants the configurations whose durability is printed, one for each side of a ratio
+ * @param atLeast true if the bound is a minimum, false if it is a maximum
+ * @param value computes the measured value, which is empty if a measurement is missing
  */
 record Aim(
         String row,
@@ -22,7 +22,7 @@ record Aim(
         double bound,
         Function<Medians, OptionalDouble> value) {
 
-    /** The medians of all runs. */
+    /** Looks up the median of a metric over all runs. */
     interface Medians {
         OptionalDouble of(String row, String contestant, String figure);
     }
@@ -122,7 +122,7 @@ record Aim(
         aims.add(atMost(row, "argosy", "kafka", "cpuSecondsPerMillion", 0.8));
     }
 
-    /** Of messages per second. */
+    /** Returns a target for the minimum ratio between two message rates. */
     private static Aim atLeast(String row, String ours, String theirs, double bound) {
         return new Aim(
                 row,
@@ -143,7 +143,10 @@ record Aim(
                 ratio(row, ours, theirs, figure));
     }
 
-    /** Which linger suits Kafka depends on how messages come. */
+    /**
+     * Returns a target relative to the better of Kafka's two linger settings, because the best setting depends on the
+     * traffic pattern.
+     */
     private static Aim atMostOfKafkasBest(String row, String ours, String figure, double bound) {
         return new Aim(
                 row,
@@ -170,7 +173,7 @@ record Aim(
                 : OptionalDouble.empty();
     }
 
-    /** Of two that are both known: the half of a comparison says nothing. */
+    /** Returns the smaller value, or empty unless both values were measured. */
     private static OptionalDouble smaller(OptionalDouble one, OptionalDouble other) {
         return one.isPresent() && other.isPresent()
                 ? OptionalDouble.of(Math.min(one.getAsDouble(), other.getAsDouble()))

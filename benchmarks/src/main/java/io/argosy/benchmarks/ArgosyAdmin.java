@@ -25,7 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** Creates and deletes topics at the leader, for callers that know the cluster's secret. One thread at a time. */
+/** Creates and deletes benchmark topics on the leader, authenticating with the cluster secret. Not thread-safe. */
 public final class ArgosyAdmin implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -40,7 +40,7 @@ public final class ArgosyAdmin implements AutoCloseable {
         this(client, secretFile, Optional.empty());
     }
 
-    /** @param files certificates of an authority, for servers that want one */
+    /** @param files the CA-issued certificate, for servers that require one */
     ArgosyAdmin(ArgosyClient client, Path secretFile, Optional<PeerFiles> files) {
         this.client = client;
         SecureRandom random = new SecureRandom();
@@ -69,8 +69,8 @@ public final class ArgosyAdmin implements AutoCloseable {
     }
 
     /**
-     * Creates topics with as many queues as the map says, one after the other on one connection. When it throws, some
-     * of them may be there.
+     * Creates topics with the given queue counts, sequentially on one connection. After a failure, some of the topics
+     * may exist.
      */
     public void createTopics(Map<String, Integer> queuesByTopic) throws Exception {
         AdminGrpc.AdminBlockingStub leader = AdminGrpc.newBlockingStub(connected());
@@ -100,7 +100,7 @@ public final class ArgosyAdmin implements AutoCloseable {
         }
     }
 
-    /** A new connection each time: the leader may have changed, and a proof ends with its connection. */
+    /** Opens and authenticates a new connection to the leader, which may have changed since the last call. */
     private ManagedChannel connected() throws Exception {
         close();
         ClusterDescription.Group group = client.describeCluster().groups().get(0);

@@ -35,12 +35,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * Argosy through its own client. Options: {@code lingerMillis} (5), {@code batchBytes}, {@code batchMessages},
- * {@code requestsInFlight} and {@code bytesInFlight} (the client's), {@code bufferBytes} (64 MiB),
- * {@code maxBlockMillis} (30,000), {@code compression} (none), {@code kind} (normal, fifo, delay for a minute, or
- * transaction, which counts once it is committed), {@code consumer} (pull or push), {@code opsPorts} (of the replicas,
- * by number, with commas). Those of the connection come from the command line: {@code secretFile}, {@code user},
- * {@code tls} and so on.
+ * The benchmark driver for the Argosy Java client. Options, with their defaults: {@code lingerMillis} (5),
+ * {@code batchBytes}, {@code batchMessages}, {@code requestsInFlight} and {@code bytesInFlight} (the client's
+ * defaults), {@code bufferBytes} (64 MiB), {@code maxBlockMillis} (30,000), {@code compression} (none), {@code kind}
+ * (normal, fifo, delay for one minute, or transaction, which is counted when it commits), {@code consumer} (pull or
+ * push) and {@code opsPorts} (comma-separated, in replica order). Connection options such as {@code secretFile},
+ * {@code user} and {@code tls} come from the command line.
  */
 final class ArgosyDriver implements Driver {
 
@@ -79,12 +79,12 @@ final class ArgosyDriver implements Driver {
             }
         }
         this.setup = setup;
-        // For questions, not for load: they may wait.
+        // This client makes only metadata requests, so it can have a long timeout.
         this.client = client(setup).requestTimeout(PATIENCE).build();
         this.admin = file(setup, "secretFile").map(secret -> new ArgosyAdmin(client, secret, peerFiles(setup)));
     }
 
-    /** Of the messages that are sent. */
+    /** The type of the messages that are sent. */
     private enum Kind {
         NORMAL,
         FIFO,
@@ -100,7 +100,7 @@ final class ArgosyDriver implements Driver {
         return client(setup).build();
     }
 
-    /** On the same connection as other commands, and as the same user. */
+    /** Returns a client builder with the same endpoints, TLS settings and user as other CLI commands. */
     static ArgosyClient.Builder client(Setup setup) {
         ArgosyClient.Builder builder =
                 ArgosyClient.builder().endpoints(setup.endpoints()).tls(isOn(setup, "tls"));
@@ -134,16 +134,16 @@ final class ArgosyDriver implements Driver {
                 .flatMap(chain -> file(setup, "tlsKey").map(key -> new PemFiles(chain, key)));
     }
 
-    /** For admin ports that want certificates of an authority. */
+    /** Returns the certificate files for admin ports that require a CA-issued certificate. */
     private static Optional<PeerFiles> peerFiles(Setup setup) {
         return certificate(setup)
                 .flatMap(own -> file(setup, "tlsAuthority").map(authority -> new PeerFiles(own, authority)));
     }
 
-    /** Found by the name argosy. */
+    /** Provides this driver under the name {@code argosy}. */
     public static final class Found implements Provider {
 
-        /** For the service loader. */
+        /** Creates the provider. The service loader calls this constructor. */
         public Found() {}
 
         @Override
@@ -157,7 +157,10 @@ final class ArgosyDriver implements Driver {
         }
     }
 
-    /** Without the cluster's secret, the first message creates the topic, with as many queues as the servers choose. */
+    /**
+     * Creates the topic if the cluster secret is available. Otherwise, the first message auto-creates it with the
+     * default queue count.
+     */
     @Override
     public void createTopic(String topic, int queues) throws Exception {
         if (admin.isPresent()) {
@@ -209,7 +212,7 @@ final class ArgosyDriver implements Driver {
     private record ProducerSender(ArgosyClient client, Producer producer, Kind kind, AtomicInteger sent)
             implements Sender {
 
-        /** Message groups in turn. */
+        /** The number of message groups, which are used in round-robin order. */
         private static final int GROUPS = 1000;
 
         private static final Duration DELAY = Duration.ofMinutes(1);
@@ -240,7 +243,8 @@ final class ArgosyDriver implements Driver {
         }
 
         /**
-         * A sender that never waits would not even wait for the route of a topic, so the route is fetched beforehand.
+         * Returns a sender that fetches each topic's route first, because a non-blocking producer would not wait for
+         * the route.
          */
         Sender knowingRoutes() {
             Set<String> known = ConcurrentHashMap.newKeySet();
@@ -325,7 +329,8 @@ final class ArgosyDriver implements Driver {
         thread.setDaemon(true);
         thread.start();
         return () -> {
-            // The poll that is under way ends with it. A close that hangs must not take the result with it.
+            // Closing also ends the current poll. It runs on its own thread, so that a hang cannot lose the benchmark's
+            // result.
             Thread closing = new Thread(
                     () -> {
                         consumer.close();
@@ -358,7 +363,7 @@ final class ArgosyDriver implements Driver {
                 for (ReceivedMessage message : messages) {
                     receiver.accept(message.bodyBuffer());
                 }
-                // As often as the peer's consumer does by default.
+                // This is the default auto-commit interval of Kafka's consumer.
                 if (System.nanoTime() - commitNanos > Duration.ofSeconds(5).toNanos()) {
                     consumer.commit();
                     commitNanos = System.nanoTime();

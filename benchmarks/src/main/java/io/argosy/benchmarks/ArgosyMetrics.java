@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 
-/** What a replica says on its ops port: metrics of one name are added up, whatever their labels. */
+/** Scrapes the Prometheus metrics of a local replica, and sums the series of each metric across their labels. */
 final class ArgosyMetrics {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);

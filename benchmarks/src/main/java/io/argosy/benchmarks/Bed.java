@@ -9,7 +9,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.HdrHistogram.Histogram;
 
-/** What a measurement stands on; closing it deletes the topics that it made. */
+/**
+ * The environment of one benchmark run: the driver, the resource meter and the timing. Closing it deletes the topics
+ * that it created.
+ */
 record Bed(Driver driver, Meter meter, Timing timing, Optional<Control> control, List<String> topics)
         implements AutoCloseable {
 
@@ -17,7 +20,7 @@ record Bed(Driver driver, Meter meter, Timing timing, Optional<Control> control,
         this(driver, meter, timing, control, new ArrayList<>());
     }
 
-    /** Makes the topics. */
+    /** Creates the target's topics. */
     void create(Target target) throws Exception {
         for (String topic : target.topics()) {
             driver.createTopic(topic, target.queues());
@@ -25,7 +28,7 @@ record Bed(Driver driver, Meter meter, Timing timing, Optional<Control> control,
         }
     }
 
-    /** Consumes all topics, each for a new group; see {@link Driver#consumer}. */
+    /** Starts consuming each of the target's topics in a new consumer group; see {@link Driver#consumer}. */
     Closeable consume(Target target, boolean fromStart, Consumer<ByteBuffer> receiver) throws Exception {
         Closeable all = () -> {};
         try {
@@ -39,7 +42,7 @@ record Bed(Driver driver, Meter meter, Timing timing, Optional<Control> control,
         }
     }
 
-    /** Closes the second one even if the first fails. */
+    /** Returns a closeable that closes both arguments, even if closing the first fails. */
     private static Closeable both(Closeable one, Closeable other) {
         return () -> {
             try (other) {
@@ -48,7 +51,7 @@ record Bed(Driver driver, Meter meter, Timing timing, Optional<Control> control,
         };
     }
 
-    /** A failure to delete the topics does not spoil the result. */
+    /** Deletes the created topics. A failed deletion is reported but does not fail the benchmark. */
     @Override
     public void close() {
         for (String topic : topics) {
@@ -61,12 +64,14 @@ record Bed(Driver driver, Meter meter, Timing timing, Optional<Control> control,
     }
 
     /**
-     * @param slices what was measured
-     * @param latencies those of the slices that count, in nanoseconds
+     * @param slices the measurement intervals
+     * @param latencies the latencies of the intervals that are included in the result, in nanoseconds
      */
     record Measured(Slices slices, Histogram latencies) {}
 
-    /** Warms up, then measures what happens anyway in slices until enough of them were quiet. */
+    /**
+     * Waits for the warm-up, then samples the running load in intervals until enough of them were free of other load.
+     */
     Measured measure(Counters counters) {
         say("warming up for %d s", timing.warmUp().toSeconds());
         Pace.until(System.nanoTime() + timing.warmUp().toNanos());

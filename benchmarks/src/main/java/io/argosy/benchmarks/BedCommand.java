@@ -4,14 +4,14 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** A measurement of a system that runs. */
+/** The base class of the commands that benchmark a running system. */
 @Command(mixinStandardHelpOptions = true)
 abstract class BedCommand implements Callable<Integer> {
 
     @Mixin
     final BedOptions bed = new BedOptions();
 
-    /** The same, with messages that go to topics of its own. */
+    /** The base class of the commands that send messages to topics that they create. */
     abstract static class WithTarget extends BedCommand {
 
         @Mixin

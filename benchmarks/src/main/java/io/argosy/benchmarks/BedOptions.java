@@ -18,12 +18,12 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.Spec.Target;
 
-/** What all measurements have in common on the command line. */
+/** The command-line options that all benchmarks share, and the code that runs a benchmark with them. */
 final class BedOptions {
 
     private static final String ENDPOINTS = "127.0.0.1:8081";
 
-    /** Where scripts/cluster.sh keeps its cluster, if it is not told otherwise either. */
+    /** The default data directory of {@code scripts/cluster.sh}. */
     private static final Path CLUSTER = Path.of("data");
 
     private static final Path CLUSTER_SCRIPT = Path.of("scripts", "cluster.sh");
@@ -43,7 +43,7 @@ final class BedOptions {
             names = "--profile",
             paramLabel = "NAME",
             description = "Profile to read connection options from; see 'argosy profile'")
-    @SuppressWarnings("UnusedVariable") // The defaults read it.
+    @SuppressWarnings("UnusedVariable") // OptionDefaults reads this option through picocli.
     private @Nullable String profile;
 
     private @Nullable OptionDefaults defaults;
@@ -134,18 +134,18 @@ final class BedOptions {
             description = "Label to record in the result. Can be repeated")
     private Map<String, String> labels = new TreeMap<>();
 
-    /** Of what is printed. */
+    /** The output format. */
     enum Format {
         TABLE,
         JSON
     }
 
-    /** Measures something. */
+    /** A benchmark that runs against a system and returns its result. */
     interface Measurement {
         Result measure(Bed bed) throws Exception;
     }
 
-    /** Runs it and tells the result. */
+    /** Runs the benchmark and prints its result. */
     int run(Map<String, String> parameters, Measurement measurement) throws Exception {
         Timing timing = new Timing(duration(warmUpSeconds), duration(seconds), duration(sliceSeconds));
         Meter meter = meter();
@@ -162,7 +162,7 @@ final class BedOptions {
         return 0;
     }
 
-    /** Tells a result that needed no system. */
+    /** Prints a result, and appends it to the results file if one was given. */
     void tell(Map<String, String> parameters, Timing timing, Result result) throws IOException {
         ResultLine line =
                 new ResultLine(command.name(), labels, Instant.now(), driver, options, parameters, timing, result);
@@ -181,7 +181,7 @@ final class BedOptions {
         return new Timing(duration(warmUpSeconds), duration(seconds), duration(sliceSeconds));
     }
 
-    /** One more connection to the system, with more options. */
+    /** Opens another driver for the system, with additional driver options. */
     Driver open(Map<String, String> more) throws Exception {
         Driver.Provider provider = ServiceLoader.load(Driver.Provider.class).stream()
                 .map(ServiceLoader.Provider::get)
@@ -195,14 +195,16 @@ final class BedOptions {
         }
     }
 
-    /** Where the system is, and how to talk to it. */
+    /** Returns the driver's connection settings, with additional driver options. */
     Driver.Setup setup(Map<String, String> more) {
         Map<String, String> all = driverOptions();
         all.putAll(more);
         return new Driver.Setup(where(), all, Optional.ofNullable(control));
     }
 
-    /** For what says nothing without the servers' CPU and memory. */
+    /**
+     * Fails with a usage error unless the server processes are known, which measuring their CPU and memory requires.
+     */
     void requirePids() {
         if (pids().isEmpty()) {
             throw wrong(
@@ -211,7 +213,7 @@ final class BedOptions {
         }
     }
 
-    /** For what kills nodes. */
+    /** Returns the program that kills and restarts nodes, or fails with a usage error if there is none. */
     Control requireControl() {
         return Optional.ofNullable(control)
                 .or(() -> isClusterHere() ? Optional.of(CLUSTER_SCRIPT).filter(Files::isExecutable) : Optional.empty())
@@ -221,7 +223,7 @@ final class BedOptions {
                                 "--control is required: pass a program that kills and restarts nodes, such as scripts/cluster.sh"));
     }
 
-    /** On the disk that the servers write to, as far as is known. */
+    /** Returns a directory on the servers' disk if that is known, and otherwise the working directory. */
     Path serversFolder() {
         return pids().orElse(Path.of("."));
     }
@@ -241,12 +243,15 @@ final class BedOptions {
         return new ParameterException(command.commandLine(), message);
     }
 
-    /** What clients connect to. */
+    /** Returns the endpoints that clients connect to. */
     String where() {
         return given(endpoints, "endpoints").orElse(ENDPOINTS);
     }
 
-    /** As of other commands: an option may stand before {@code bench}, and the defaults count last. */
+    /**
+     * Resolves an option as other commands do: from this command, then from the options before {@code bench}, then from
+     * the defaults.
+     */
     private Optional<String> given(@Nullable String here, String option) {
         return Optional.ofNullable(here)
                 .or(() -> OptionDefaults.given(command, option))
@@ -254,7 +259,9 @@ final class BedOptions {
                 .filter(text -> !text.isBlank());
     }
 
-    /** Looked up once: a measurement stays with its cluster. */
+    /**
+     * Returns the option defaults. They are read once, so that a profile change cannot switch clusters during a run.
+     */
     private OptionDefaults defaults() {
         if (defaults == null) {
             defaults = OptionDefaults.ofCommand(command);

@@ -5,7 +5,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code argosy bench}. */
+/** The {@code argosy bench} command, which groups the benchmark subcommands. */
 @Command(
         name = "bench",
         description = {
@@ -36,7 +36,7 @@ public final class BenchCommand implements Runnable {
     @SuppressWarnings("NullAway.Init") // Set by picocli before run.
     private CommandSpec spec;
 
-    /** For picocli. */
+    /** Creates the command. Picocli calls this constructor. */
     public BenchCommand() {}
 
     @Override

@@ -2,7 +2,7 @@ package io.argosy.benchmarks;
 
 import picocli.CommandLine;
 
-/** {@code argosy bench} for the benchmark scripts, with the additional commands that only they use. */
+/** The entry point for the benchmark scripts: {@code argosy bench}, plus the subcommands that only the scripts use. */
 public final class BenchMain {
 
     private BenchMain() {}
@@ -11,7 +11,7 @@ public final class BenchMain {
         if (System.getProperty("logback.configurationFile") == null) {
             System.setProperty("logback.configurationFile", "io/argosy/benchmarks/logback.xml");
         }
-        // Clients of other systems leave threads running that are no daemons.
+        // The explicit exit is needed because the clients of other systems leave non-daemon threads running.
         System.exit(new CommandLine(new BenchCommand())
                 .addSubcommand(new PlanCommand())
                 .addSubcommand(new CompareCommand())

@@ -9,7 +9,7 @@ interface ComparedSystem {
     /**
      * Runs a request. Starts the cluster and the client first if they are not running.
      *
-     * @return figures named by {@link Figures}
+     * @return the measured values, keyed by the names in {@link Figures}
      */
     Map<String, Double> run(WorkerRequest request) throws IOException, InterruptedException;
 

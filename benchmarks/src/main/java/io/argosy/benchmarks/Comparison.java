@@ -44,7 +44,7 @@ final class Comparison {
                 throws IOException;
     }
 
-    /** @param scale factor for all durations and for the backlog; less than 1 only to try the command out */
+    /** @param scale the factor for all durations and for the backlog size; below 1 only for trial runs */
     record Settings(int rounds, double scale) {}
 
     /** A workload on a system, under the name that the results use. */
@@ -59,7 +59,7 @@ final class Comparison {
 
     private static final WarmUp ARGOSY_START = WarmUp.ofSeconds(80, 120);
     private static final WarmUp KAFKA_START = WarmUp.ofSeconds(180, 220);
-    /** For a system that is already warm from another workload. */
+    /** The warm-up for a system that is already warm from another workload. */
     private static final WarmUp NEXT_WORKLOAD = WarmUp.ofSeconds(20, 30);
 
     private static final Map<String, String> ARGOSY_BATCHING = Map.of("lingerMillis", "5");
@@ -71,7 +71,7 @@ final class Comparison {
     private final Settings settings;
     private final Recorder recorder;
 
-    /** @param systems by the names in {@link Measurement}; the baseline is optional */
+    /** @param systems the systems, keyed by the names in {@link Measurement}; the baseline is optional */
     Comparison(
             Map<String, ComparedSystem> systems,
             Callable<Double> diskMegabytesPerSecond,
@@ -133,7 +133,7 @@ final class Comparison {
         // Kafka is first, so that its throughput topic is deleted before the baseline needs disk space.
         for (String name : List.of(KAFKA, ARGOSY, BASELINE)) {
             if (systems.containsKey(name)) {
-                // Each client's default linger time. Kafka's p99 at this rate is higher without one.
+                // These are the clients' default linger times. Kafka's p99 at this rate is higher without lingering.
                 Map<String, String> options = Map.of("lingerMillis", name.equals(KAFKA) ? "5" : "1");
                 Workload paced = Workload.of(batched(name).workload.driver(), options, "paced", 4)
                         .withRate(2000);

@@ -20,7 +20,7 @@ record ComparisonResults(List<Measurement> lines) {
         lines = List.copyOf(lines);
     }
 
-    /** A missing file has no results. */
+    /** Reads a result file, and returns no results if the file is missing. */
     static ComparisonResults read(Path file) throws IOException {
         List<Measurement> lines = new ArrayList<>();
         if (Files.exists(file)) {
@@ -43,8 +43,8 @@ record ComparisonResults(List<Measurement> lines) {
     }
 
     /**
-     * Keeps only the commit that was measured last, and one invocation per row: the one that completed the most
-     * rounds, or the latest of those. The figures never influence the choice.
+     * Keeps only the most recently measured commit, and for each row the invocation that completed the most rounds, or
+     * the latest in a tie. The measured values never influence the choice.
      */
     ComparisonResults latest() {
         List<Measurement> ofCommit = lines.stream()
@@ -101,7 +101,7 @@ record ComparisonResults(List<Measurement> lines) {
                 .toList();
     }
 
-    /** Empty if no round has the figure. */
+    /** Returns the median and range of a metric over all rounds, or empty if no round has the metric. */
     Optional<Summary> summary(ComparisonRow row, String system, String figure) {
         List<Double> values = new ArrayList<>();
         for (Measurement round : of(Kind.ROUND, row, system)) {

@@ -22,7 +22,7 @@ enum ComparisonRow {
     LATENCY(Measurement.KAFKA),
     DRAIN(Measurement.KAFKA),
     LATENCY_DURING_DRAIN(Measurement.KAFKA),
-    /** The disk's write limit, which is compared with nothing. */
+    /** The disk's maximum write throughput, which is reported without a comparison. */
     DISK(Measurement.MACHINE);
 
     private final String reference;
@@ -31,12 +31,12 @@ enum ComparisonRow {
         this.reference = reference;
     }
 
-    /** The system that Argosy is compared with. */
+    /** Returns the system that Argosy is compared with. */
     String reference() {
         return reference;
     }
 
-    /** The figures that the summary table shows. */
+    /** Returns the metrics that the summary table shows. */
     List<String> headline() {
         return switch (this) {
             case THROUGHPUT_1K, THROUGHPUT_100, MANY_QUEUES, SINGLE_SENDS -> List.of(RATE, CPU);
@@ -47,7 +47,7 @@ enum ComparisonRow {
         };
     }
 
-    /** The figures that are shown for every round. */
+    /** Returns the metrics that are shown for every round. */
     List<String> columns() {
         return switch (this) {
             case THROUGHPUT_1K, THROUGHPUT_100, MANY_QUEUES, SINGLE_SENDS ->

@@ -22,7 +22,7 @@ final class ComparisonTables {
         this.language = language;
     }
 
-    /** The medians and ranges of all rows, and where they were measured. */
+    /** Returns the summary table with the median and range of every row, followed by a description of the machine. */
     String summary() {
         if (results.lines().isEmpty()) {
             return language.pick("No results have been recorded yet.\n", "尚未记录任何结果。\n");
@@ -50,7 +50,7 @@ final class ComparisonTables {
         return text.toString();
     }
 
-    /** The summary, followed by every round of every row. */
+    /** Returns the summary, followed by every round of every row. */
     String all() {
         StringBuilder text = new StringBuilder(summary());
         for (ComparisonRow row : ComparisonRow.values()) {
@@ -86,7 +86,7 @@ final class ComparisonTables {
                 ratio));
     }
 
-    /** Mentions failed sends, because a rate or a latency alone would hide them. */
+    /** Formats one result, including the number of failed sends, which a rate or a latency alone would hide. */
     private String result(ComparisonRow row, String system, String figure) {
         double failed = results.of(Kind.ROUND, row, system).stream()
                 .mapToDouble(round -> round.figures().getOrDefault(Figures.FAILURES, 0.0))

@@ -4,7 +4,7 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code argosy bench consume}. */
+/** The {@code argosy bench consume} command, which measures consumer throughput. */
 @Command(
         name = "consume",
         description =

@@ -4,13 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A system with its settings and a client.
+ * A benchmarked configuration: a system, its server settings and a client.
  *
- * @param system its program in benchmarks/systems
- * @param variant how its servers are started
- * @param durability what has happened before a message is acknowledged
- * @param throughput arguments for sending as fast as possible: the best that were found for it
- * @param latency arguments for sending what is due at once
+ * @param system the name of the system's script in {@code benchmarks/systems}
+ * @param variant the server configuration that the script starts
+ * @param durability the description of where a message is stored when it is acknowledged
+ * @param throughput the best known arguments for maximum throughput
+ * @param latency the arguments for minimum latency
  */
 record Contestant(
         String name,
@@ -27,7 +27,10 @@ record Contestant(
     private static final String ALL_FSYNC = "fsync on all in-sync replicas";
 
     private static final List<String> ARGOSY_BATCHED = options("lingerMillis=5");
-    /** The client's default. With 0 each message that comes alone is a request: at 2,000/s twice the p99. */
+    /**
+     * The client's default linger time. With 0, each message becomes its own request, which doubles the p99 at 2,000
+     * messages per second.
+     */
     private static final List<String> ARGOSY_AT_ONCE = options("lingerMillis=1");
 
     private static final List<String> KAFKA_BATCHED = options("lingerMillis=20", "batchBytes=262144");
@@ -35,7 +38,10 @@ record Contestant(
     private static final List<String> OFFICIAL = List.of("--driver", "official", "--in-flight", "1024");
     private static final List<String> ROCKETMQ_AT_ONCE = options("mode=async");
     private static final List<String> ROCKETMQ_SINGLE = remoting("mode=async", "4096");
-    /** 64 messages in a send, 16384 in flight: more of either gave nothing, less cost a lot. */
+    /**
+     * Batches of 64 messages, with 16,384 messages in flight. Higher values gained nothing, and lower values were much
+     * slower.
+     */
     private static final List<String> ROCKETMQ_BATCHED = remoting("mode=batch", "16384");
 
     static final List<Contestant> ALL = List.of(
@@ -70,8 +76,8 @@ record Contestant(
             classic("argosy-classic", ROCKETMQ_SINGLE),
             classic("argosy-classic-batch", ROCKETMQ_BATCHED),
             new Contestant("kafka", "kafka", "default", ALL_MEMORY, KAFKA_BATCHED, KAFKA_AT_ONCE, List.of()),
-            // Its client's default since 4.0: fewer requests, and a better tail than with none where messages come by
-            // themselves.
+            // Kafka's default linger time since 4.0. For sparse traffic, it gives fewer requests and lower tail latency
+            // than no lingering.
             new Contestant(
                     "kafka-linger",
                     "kafka",
@@ -97,7 +103,7 @@ record Contestant(
         return new Contestant(name, "rocketmq", "dledger", MAJORITY_MEMORY, throughput, ROCKETMQ_AT_ONCE, List.of());
     }
 
-    /** Argosy with RocketMQ's classic client. */
+    /** Returns a configuration of Argosy with the RocketMQ remoting client. */
     private static Contestant classic(String name, List<String> throughput) {
         List<String> driver = List.of("--driver", "rocketmq");
         return new Contestant(

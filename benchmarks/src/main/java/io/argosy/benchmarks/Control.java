@@ -7,7 +7,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** The program that handles a system's nodes: {@code kill N}, {@code restart N}, {@code kill all} and so on. */
+/**
+ * Runs the external program that kills and restarts a system's nodes, with arguments such as {@code kill N},
+ * {@code restart N} or {@code kill all}.
+ */
 final class Control {
 
     private static final long SECONDS_MAX = 600;
@@ -18,7 +21,7 @@ final class Control {
         this.program = program;
     }
 
-    /** Runs it to its end; what it prints goes to standard error. */
+    /** Runs the program and waits for it to exit. Its output goes to standard error. */
     void run(String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>();
         command.add(program.toString());

@@ -7,7 +7,9 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 import org.jspecify.annotations.Nullable;
 
-/** What has happened so far. Thread-safe, except {@link #takeLatencies}. */
+/**
+ * Counts completed and failed messages, and records their latencies. Thread-safe, except for {@link #takeLatencies}.
+ */
 final class Counters {
 
     private final LongAdder done = new LongAdder();
@@ -20,7 +22,9 @@ final class Counters {
         done.add(messages);
     }
 
-    /** @param dueNanos when it should have begun */
+    /**
+     * Counts one message, and records its latency from {@code dueNanos}, the time at which it was scheduled to be sent.
+     */
     void doneSince(long dueNanos) {
         done.increment();
         latencies.recordValue(Math.max(0, System.nanoTime() - dueNanos));
@@ -43,7 +47,9 @@ final class Counters {
         return Optional.ofNullable(firstFailure.get());
     }
 
-    /** Latencies recorded since the last call, in nanoseconds; valid until the next call. */
+    /**
+     * Returns the latencies recorded since the last call, in nanoseconds. The histogram is valid until the next call.
+     */
     Histogram takeLatencies() {
         Histogram taken = latencies.getIntervalHistogram(recycled);
         recycled = taken;

@@ -5,7 +5,7 @@ import java.util.TreeMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code argosy bench delay}. */
+/** The {@code argosy bench delay} command, which measures how late delayed messages are delivered. */
 @Command(
         name = "delay",
         description = {

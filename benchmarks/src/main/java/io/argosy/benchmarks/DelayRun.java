@@ -17,21 +17,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.HdrHistogram.Histogram;
 
-/** From the time a message is due to its arrival at a consumer in the same process. */
+/** Measures the time from a delayed message's due time to its arrival at a consumer in the same process. */
 final class DelayRun {
 
-    /** Less than a client stores, so that all of them are there before the first one is due. */
+    /** A conservative estimate of the send rate, used to schedule the first due time after all messages are stored. */
     private static final int FILLED_PER_SECOND = 15_000;
 
     private static final Duration MONTH = Duration.ofDays(30);
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     /**
-     * What is sent.
+     * The workload of the benchmark.
      *
-     * @param rate messages due in a second
-     * @param waiting messages beside them that are due in a month
-     * @param half messages beside them whose transaction never ends
+     * @param rate the number of messages that become due per second
+     * @param waiting the number of background messages that are due in a month
+     * @param half the number of background half messages, whose transactions never end
      */
     record Shape(int rate, int dueSeconds, int sizeBytes, int waiting, int half) {}
 
@@ -52,7 +52,7 @@ final class DelayRun {
             Instant month = Instant.now().plus(MONTH);
             result.with("waitingPerSecond", fill(shape.waiting, i -> later(producer, topic, shape, i, month)));
             result.with("halfPerSecond", fill(shape.half, i -> half(producer, topic, shape, i)));
-            producer.send(Message.of(topic, new byte[shape.sizeBytes])); // creates the topic
+            producer.send(Message.of(topic, new byte[shape.sizeBytes])); // The first message auto-creates the topic.
             try (PullConsumer consumer = client.pullConsumer("bench-delay").build()) {
                 client.queues(topic).forEach(queue -> consumer.assign(queue, consumer.endOffset(queue)));
                 measure(producer, consumer, topic, shape, result);
@@ -66,7 +66,7 @@ final class DelayRun {
         CompletableFuture<?> send(int number);
     }
 
-    /** So many a second. */
+    /** Sends the given number of messages, and returns the rate in messages per second. */
     private double fill(int count, Sending sending) {
         if (count == 0) {
             return 0;

@@ -18,8 +18,8 @@ import java.util.concurrent.Future;
 import org.HdrHistogram.Histogram;
 
 /**
- * What the disk can do with the write pattern of three replicas: three writers at a time, each with a segment that was
- * written with zeroes before, one write and one fsync per batch.
+ * Measures raw disk throughput with one write and one fsync per batch. By default, it imitates three replicas: three
+ * concurrent writers, each with a preallocated, zero-filled segment.
  */
 final class DiskLimit {
 
@@ -32,8 +32,8 @@ final class DiskLimit {
     private DiskLimit() {}
 
     /**
-     * @param writerBytesPerSecond of the second of the three: a majority has what it has
-     * @param fsyncNanos write and fsync of one batch
+     * @param writerBytesPerSecond the throughput of the median writer, which is the rate that a majority reaches
+     * @param fsyncNanos the latencies of writing and fsyncing one batch
      */
     record Figures(double writerBytesPerSecond, double fsyncsPerSecond, Histogram fsyncNanos) {}
 
@@ -47,11 +47,11 @@ final class DiskLimit {
         return measure(folder, batchBytes, WRITERS, Place.WRITTEN_BEFORE, TIME);
     }
 
-    /** Where the batches go. */
+    /** The allocation state of the blocks that are written. */
     enum Place {
-        /** To blocks that were written before: a force writes the data only. */
+        /** Overwrites preallocated blocks, so that an fsync writes only data. */
         WRITTEN_BEFORE,
-        /** To the end of a file that grows: a force writes its size and its block map, too. */
+        /** Appends to a growing file, so that an fsync also writes the file's size and block map. */
         NEW
     }
 

@@ -9,7 +9,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Fills a topic, then lets one consumer after the other, each of a new group, read all of it. */
+/**
+ * Measures consumer throughput: fills a topic, then reads all of it several times, each time in a new consumer group.
+ */
 final class DrainRun {
 
     private static final long SECONDS_MAX = 300;
@@ -36,7 +38,7 @@ final class DrainRun {
             bed.say(
                     "%,12.0f/s, the first message after %,.0f ms%s",
                     drained.slice.rate(), drained.firstMillis, drained.slice.quiet() ? "" : "  noisy");
-            // The first one warms up the client.
+            // The first pass only warms up the client.
             if (i > 1 || times == 1) {
                 slices.add(drained.slice);
                 first.add(drained.firstMillis);
@@ -50,7 +52,7 @@ final class DrainRun {
                 .withMemory(bed.meter().residentMebibytes());
     }
 
-    /** @param slice from the first message to the last */
+    /** @param slice the interval from the first message to the last */
     private record Drained(Slice slice, double firstMillis) {}
 
     private Drained drain(Target target, long expected) throws Exception {

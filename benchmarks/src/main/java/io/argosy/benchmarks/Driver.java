@@ -8,7 +8,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One system under load. Found through {@link java.util.ServiceLoader} by the name of its {@link Provider}. */
+/**
+ * The adapter between the benchmarks and one system's client. Drivers are loaded through
+ * {@link java.util.ServiceLoader} and selected by the name of their {@link Provider}.
+ */
 public interface Driver extends Closeable {
 
     /** Creates a topic and waits until it can be written. */
@@ -16,66 +19,62 @@ public interface Driver extends Closeable {
 
     void deleteTopic(String topic) throws Exception;
 
-    /** One more producer, with connections of its own if the system's clients have them. */
+    /** Creates a producer, with its own connections if the system's client supports that. */
     Sender sender() throws Exception;
 
     /**
-     * Starts consuming all queues of a topic for a new group; closing the answer ends it.
+     * Starts consuming all queues of a topic in a new consumer group, until the result is closed.
      *
-     * @param fromStart from the first message, else from the end
-     * @param receiver called on any thread, by several at a time
+     * @param fromStart true to start at the oldest message, false to start at the end
+     * @param receiver called with each message body, concurrently and on any thread
      */
     Closeable consumer(String topic, boolean fromStart, Consumer<ByteBuffer> receiver) throws Exception;
 
-    /** The node, from 1, whose death the topic's first queue feels. */
+    /** Returns the node, numbered from 1, that leads the topic's first queue. */
     int leader(String topic) throws Exception;
 
-    /** Whether the application may simply send the message again: nothing is wrong with it. */
+    /** Returns whether the failure is transient, so that the application can send the same message again. */
     boolean retryable(Throwable failure);
 
-    /** What the servers themselves count; empty if this system does not tell. */
+    /** Returns the servers' log write counters, or empty if the system does not expose them. */
     default Optional<LogWrites> logWrites() throws Exception {
         return Optional.empty();
     }
 
     /**
-     * Totals of the leader since it started.
+     * The leader's cumulative counters since it started.
      *
-     * @param messages stored
-     * @param bytes written for them to its log
-     * @param fsyncs of its log
+     * @param messages the number of stored messages
+     * @param bytes the bytes written to the log for those messages
+     * @param fsyncs the number of fsyncs of the log
      */
     record LogWrites(double messages, double bytes, double fsyncs) {}
 
-    /**
-     * Told of outcomes on any thread.
-     *
-     * <p>One call may tell of several messages, if they travelled as one batch.
-     */
+    /** Receives the outcome of sends, on any thread. One call can report several messages that were sent as a batch. */
     interface Completion {
         void done(int messages, @Nullable Throwable failure);
     }
 
-    /** Thread-safe. */
+    /** A thread-safe producer. */
     interface Sender extends Closeable {
 
         int ANY_QUEUE = -1;
 
         /**
-         * Sends without waiting for the outcome; may wait for room.
+         * Sends a message asynchronously. May block while the client's buffer is full.
          *
-         * @param queue from 0, or {@link #ANY_QUEUE}
+         * @param queue the zero-based queue index, or {@link #ANY_QUEUE}
          */
         void send(String topic, int queue, byte[] body, Completion completion) throws Exception;
 
         /** Sends one message and waits for its acknowledgement. */
         void sendAndWait(String topic, byte[] body) throws Exception;
 
-        /** Waits for the outcome of what was sent. */
+        /** Waits until all sent messages have been acknowledged or have failed. */
         void flush() throws Exception;
     }
 
-    /** Makes drivers. */
+    /** A named factory of drivers. */
     interface Provider {
         String name();
 
@@ -83,10 +82,10 @@ public interface Driver extends Closeable {
     }
 
     /**
-     * Where the system is and how to use it.
+     * The connection settings of a driver.
      *
-     * @param options what the driver understands; unknown ones are refused
-     * @param control the program that handles the system's nodes
+     * @param options the driver-specific options
+     * @param control the program that kills and restarts the system's nodes
      */
     record Setup(String endpoints, Map<String, String> options, Optional<Path> control) {
         public Setup {

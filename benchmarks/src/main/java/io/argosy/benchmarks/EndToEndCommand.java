@@ -4,7 +4,7 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code argosy bench e2e}. */
+/** The {@code argosy bench e2e} command, which measures the latency from producer to consumer. */
 @Command(
         name = "e2e",
         description = "Measures end-to-end latency from producer to consumer at a fixed rate.",

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** From the time a message was due to its arrival at a consumer in the same process. */
+/** Measures the time from a message's scheduled send to its arrival at a consumer in the same process. */
 final class EndToEndRun {
 
     private static final double ATTACH_SECONDS_MAX = 60;
@@ -17,7 +17,10 @@ final class EndToEndRun {
         this.bed = bed;
     }
 
-    /** As all that follow: some consumers get it, too. */
+    /**
+     * Returns the body of the message that creates the topic. It has a timestamp like all others, because some
+     * consumers receive it.
+     */
     private static byte[] first(int bodyBytes) {
         return ByteBuffer.allocate(bodyBytes).putLong(System.nanoTime()).array();
     }
@@ -28,14 +31,14 @@ final class EndToEndRun {
         Counters received = new Counters();
         Consumer<ByteBuffer> receiver = body -> received.doneSince(body.getLong(body.position()));
         try (Sender sender = bed.driver().sender()) {
-            // Where the driver cannot create topics, the first message does; consumers want to find them.
+            // If the driver cannot create topics, this message auto-creates them before the consumers start.
             for (String topic : shape.target().topics()) {
                 sender.sendAndWait(topic, first(shape.bodyBytes()));
             }
             Closeable consumer = bed.consume(shape.target(), false, receiver);
             Load load = Load.start(shape.withStamps(), List.of(sender), sent);
             try {
-                // A group takes seconds to form; what arrived late because of that belongs to the warm-up.
+                // A consumer group can take seconds to form, and the resulting delays must fall into the warm-up.
                 double deadline = System.nanoTime() + ATTACH_SECONDS_MAX * 1e9;
                 while (received.doneCount() == 0 && System.nanoTime() < deadline) {
                     Pace.seconds(0.1);

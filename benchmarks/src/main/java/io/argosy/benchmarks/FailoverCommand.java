@@ -4,7 +4,7 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code argosy bench failover}. */
+/** The {@code argosy bench failover} command, which measures how long sends stall when the leader is killed. */
 @Command(
         name = "failover",
         description = "Measures failover time: kills the leader while a producer sends, and reports the longest gap"

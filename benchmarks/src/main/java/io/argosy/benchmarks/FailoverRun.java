@@ -12,15 +12,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Kills the leader while one message after the other is sent, each until it is acknowledged; tells the longest silence
- * and, having read everything back, what was lost or stored twice. SIGKILL leaves the page cache alone: this is about
- * availability, not about power.
+ * Kills the leader while a producer sends one message at a time and retries each until it is acknowledged. Reports the
+ * longest gap between acknowledgments, and reads the topic back to count lost and duplicated messages. SIGKILL leaves
+ * the page cache intact, so this tests availability and not power loss.
  */
 final class FailoverRun {
 
     private static final int BODY_BYTES = 32;
     private static final double CALM_SECONDS = 6;
-    /** A fault counts as over once acknowledgements have come for this many seconds. */
+    /** An outage is over once acknowledgments have arrived for this many consecutive seconds. */
     private static final int GOOD_SECONDS = 5;
 
     private static final double OUTAGE_SECONDS_MAX = 120;
@@ -105,7 +105,7 @@ final class FailoverRun {
         }
     }
 
-    /** Waits until they have come in each of this many seconds in a row. */
+    /** Waits until acknowledgments have arrived in each of the given number of consecutive seconds. */
     private void awaitAcknowledgements(double seconds) {
         long startNanos = System.nanoTime();
         int good = 0;

@@ -1,6 +1,6 @@
 package io.argosy.benchmarks;
 
-/** Names of the figures in a comparison's result file. */
+/** The names of the metrics in a comparison's result file. */
 final class Figures {
 
     /** Messages that were acknowledged, or received, per second of measured time. */

@@ -3,7 +3,7 @@ package io.argosy.benchmarks;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code argosy bench idle}. */
+/** The {@code argosy bench idle} command, which measures the resource use of idle servers. */
 @Command(
         name = "idle",
         description = "Measures the CPU and memory use of idle servers after a period of load.",

@@ -3,7 +3,7 @@ package io.argosy.benchmarks;
 import io.argosy.benchmarks.Driver.Sender;
 import java.util.List;
 
-/** What the servers use when nothing happens, after they have worked. */
+/** Measures the CPU and memory use of idle servers after a period of load. */
 final class IdleRun {
 
     private static final double SETTLE_SECONDS = 20;
@@ -29,7 +29,7 @@ final class IdleRun {
         return measure(new Result());
     }
 
-    /** Nothing is sent meanwhile. */
+    /** Measures the servers' resource use without sending anything, and adds it to the result. */
     Result measure(Result result) {
         Bed.Measured measured = bed.measureWarm(new Counters());
         result.with(measured.slices(), 0).withMemory(bed.meter().residentMebibytes());

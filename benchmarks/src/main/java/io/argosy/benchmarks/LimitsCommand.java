@@ -8,7 +8,7 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code argosy bench limits}. */
+/** The {@code argosy bench limits} command, which measures the machine's memory, loopback and disk throughput. */
 @Command(
         name = "limits",
         description = "Measures the limits of this machine: memory copies, a gRPC stream over loopback, fsyncs and disk"
@@ -55,7 +55,7 @@ final class LimitsCommand extends BedCommand {
         return figures.fsyncNanos().getValueAtPercentile(percentile) / 1e3;
     }
 
-    /** Bytes per second from one place to another, both too large for the caches. */
+    /** Measures the copy rate in bytes per second between two buffers that exceed the CPU caches. */
     private static double memcpy(Duration time) {
         ByteBuffer from = ByteBuffer.allocateDirect(COPY_BYTES);
         ByteBuffer to = ByteBuffer.allocateDirect(COPY_BYTES);

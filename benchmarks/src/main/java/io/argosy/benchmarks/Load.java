@@ -14,22 +14,25 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Messages on their way to a system, from threads of their own, until it is stopped. */
+/** Sends messages to a system from background threads until it is stopped or reaches its message limit. */
 final class Load {
 
     private static final int BODIES = 64;
     private static final Duration END_MAX = Duration.ofSeconds(60);
-    /** To sleep costs more than to send: what is due so closely leaves together, a little late. */
+    /**
+     * Messages scheduled within this interval are sent together and slightly late, because sleeping costs more than
+     * sending.
+     */
     private static final long TOGETHER_NANOS = 250_000;
 
     /**
-     * What to send.
+     * The parameters of the load.
      *
-     * @param ratePerSecond 0 = as fast as it is acknowledged
-     * @param threads that send; with a rate, each has its share of it
-     * @param inFlight 1 = the next is sent when the last is acknowledged; 0 = as many as the client takes
-     * @param stamped each body begins with the time when it was due
-     * @param limit messages in all, 0 = no end
+     * @param ratePerSecond the send rate, or 0 for maximum speed
+     * @param threads the number of sending threads, which share the rate equally
+     * @param inFlight the maximum number of unacknowledged messages, or 0 for the client's own limit
+     * @param stamped whether each body starts with its scheduled send time
+     * @param limit the total number of messages, or 0 for no limit
      */
     record Shape(
             Target target,
@@ -79,7 +82,7 @@ final class Load {
         }
     }
 
-    /** Starts sending; the senders stay the caller's. */
+    /** Starts sending. The caller remains responsible for closing the senders. */
     static Load start(Shape shape, List<Sender> senders, Counters counters) {
         Load load = new Load(shape, senders, counters);
         for (int i = 0; i < shape.threads; i++) {
@@ -143,7 +146,10 @@ final class Load {
         }
     }
 
-    /** Sends what is due, however late it is, and counts from when it was due, so that time in a queue counts too. */
+    /**
+     * Sends on a fixed schedule (open loop). Latency is measured from the scheduled time, so that it includes queueing
+     * delay.
+     */
     private void paced(Sender sender, int thread) throws InterruptedException {
         double periodNanos = TimeUnit.SECONDS.toNanos(1) * shape.threads / shape.ratePerSecond;
         long startNanos = System.nanoTime() + (long) (periodNanos * thread / shape.threads);
@@ -172,7 +178,7 @@ final class Load {
         } catch (InterruptedException e) {
             throw e;
         } catch (Exception e) {
-            // The end interrupts threads that wait for room.
+            // Stopping the load interrupts threads that are blocked in a send, which is not a failure.
             if (!over) {
                 completion.done(1, e);
             }
@@ -193,7 +199,7 @@ final class Load {
         return stamped;
     }
 
-    /** Waits until the limit was sent and its outcome is known. */
+    /** Waits until all messages up to the limit have been acknowledged or have failed. */
     void awaitLimit() throws Exception {
         for (Thread thread : threads) {
             thread.join();
@@ -210,17 +216,17 @@ final class Load {
         awaitLimit();
     }
 
-    /** Fails if not one message was acknowledged, with the reason: figures would say nothing. */
+    /** Throws if no message was acknowledged, because the results would be meaningless. */
     void requireAcknowledged() throws Exception {
         if (counters.doneCount() == 0) {
-            // The outcome of those under way is not known yet, and may take long. This one is waited for.
+            // In-flight sends can take long to fail, so one synchronous send is made to expose the error.
             senders.get(0).sendAndWait(shape.target.topic(0), body(0, System.nanoTime()));
             throw new IllegalStateException("no message was acknowledged while it was measured, and one was after that:"
                     + " measure for longer");
         }
     }
 
-    /** Sends no more; what is under way is left to the senders. */
+    /** Stops sending, without waiting for in-flight messages. */
     void stop() {
         over = true;
         for (Thread thread : threads) {

@@ -43,7 +43,7 @@ final class LoadWorker {
     private final Map<Map<String, String>, Driver> drivers = new HashMap<>();
     private final Map<Map<String, String>, Sender> senders = new HashMap<>();
     private final Set<String> topics = new HashSet<>();
-    /** Makes topic names unique, because a worker that replaces a failed one finds the old topics. */
+    /** Makes topic names unique, because the topics of a failed worker still exist when its replacement starts. */
     private final String topicSuffix = "-" + ProcessHandle.current().pid();
 
     private Optional<Backlog> backlog = Optional.empty();

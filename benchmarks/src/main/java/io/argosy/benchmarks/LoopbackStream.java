@@ -24,7 +24,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A gRPC stream over loopback to a server that does nothing else; apart from its command, for class paths without gRPC.
+ * Measures the throughput of a gRPC stream over loopback to a server that discards the data. It is separate from its
+ * command, so that the command can load on a class path without gRPC.
  */
 final class LoopbackStream {
 
@@ -32,7 +33,7 @@ final class LoopbackStream {
 
     private LoopbackStream() {}
 
-    /** Bytes per second through one stream with messages of bytes, both ends in this process. */
+    /** Returns the throughput in bytes per second of one stream whose client and server both run in this process. */
     static double bytesPerSecond(Duration time) throws Exception {
         MethodDescriptor<byte[], byte[]> method = MethodDescriptor.<byte[], byte[]>newBuilder()
                 .setType(MethodDescriptor.MethodType.CLIENT_STREAMING)
@@ -76,7 +77,7 @@ final class LoopbackStream {
 
         @Override
         public void onError(Throwable failure) {
-            // The sender knows.
+            // The sender sees the same failure.
         }
 
         @Override
@@ -117,7 +118,7 @@ final class LoopbackStream {
 
         @Override
         public void onNext(byte[] answer) {
-            // Its result is not needed.
+            // The response is not needed.
         }
 
         @Override
@@ -127,7 +128,7 @@ final class LoopbackStream {
 
         @Override
         public void onCompleted() {
-            // Its result is not needed.
+            // The response is not needed.
         }
     }
 

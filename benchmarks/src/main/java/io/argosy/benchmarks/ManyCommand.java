@@ -4,7 +4,7 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code argosy bench many}. */
+/** The {@code argosy bench many} command, which measures the cost of many queues. */
 @Command(
         name = "many",
         description =

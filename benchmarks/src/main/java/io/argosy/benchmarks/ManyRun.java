@@ -5,8 +5,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 
-/** Many queues: idle, at a rate spread over all of them, as fast as possible, and from the death of all servers to the
- * first acknowledgement. */
+/**
+ * Benchmarks a cluster with many queues: idle resource use, latency at a fixed rate, peak throughput and restart time.
+ */
 final class ManyRun {
 
     private static final double SETTLE_SECONDS = 20;
@@ -71,7 +72,7 @@ final class ManyRun {
         return result;
     }
 
-    /** From the start of all servers, after all were killed, to the first acknowledgement, milliseconds. */
+    /** Kills and restarts all servers, and returns the milliseconds from the restart to the first acknowledgment. */
     private double restart(Control control, Target target) throws Exception {
         control.run("kill", "all");
         bed.say("killed all, starting them again");

@@ -7,10 +7,10 @@ import java.util.TreeMap;
 /**
  * One line of a comparison's result file.
  *
- * @param started when the command that wrote the line started; identifies that invocation
- * @param round from 1, or 0 if the line belongs to no round
- * @param figures named by {@link Figures}
- * @param details the machine, the steps of a warm-up, or the reason for a failure
+ * @param started the start time of the command that wrote the line, which identifies that invocation
+ * @param round the round number from 1, or 0 if the line belongs to no round
+ * @param figures the measured values, keyed by the names in {@link Figures}
+ * @param details the machine description, the steps of a warm-up, or the reason for a failure
  */
 record Measurement(
         Kind kind,

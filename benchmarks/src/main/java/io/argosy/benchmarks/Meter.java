@@ -10,14 +10,14 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.TreeMap;
 
-/** Reads what the client, the servers and all other processes use. */
+/** Measures the CPU time of the client, the servers and all other processes, and the servers' memory. */
 final class Meter {
 
     private final ProcStat proc = ProcStat.ofThisMachine();
     private final Optional<Path> pidFolder;
     private final int processors = Runtime.getRuntime().availableProcessors();
 
-    /** @param pidFolder holds a file NAME.pid for each server; without it nothing is known of them */
+    /** @param pidFolder the directory with a NAME.pid file for each server; if empty, the servers are not measured */
     Meter(Optional<Path> pidFolder) {
         this.pidFolder = pidFolder;
     }
@@ -26,7 +26,7 @@ final class Meter {
         return pidFolder.isPresent();
     }
 
-    /** The servers that run, by name. */
+    /** Returns the process ID of each server, by name. */
     Map<String, Long> servers() {
         Map<String, Long> servers = new TreeMap<>();
         if (pidFolder.isEmpty()) {
@@ -46,7 +46,7 @@ final class Meter {
         return servers;
     }
 
-    /** Resident memory of each server, MiB. */
+    /** Returns the resident memory of each server in MiB. */
     Map<String, Double> residentMebibytes() {
         Map<String, Double> resident = new TreeMap<>();
         servers()
@@ -55,7 +55,7 @@ final class Meter {
         return resident;
     }
 
-    /** Begins a stretch of time. */
+    /** Starts a measurement interval. */
     Stretch begin() {
         return new Stretch();
     }
@@ -64,7 +64,7 @@ final class Meter {
         return proc.process(ProcessHandle.current().pid()).orElse(0);
     }
 
-    /** A stretch of time under way. */
+    /** A measurement interval that has started, with the CPU counters at its start. */
     final class Stretch {
         private final Map<String, Long> pids = Meter.this.servers();
         private final Map<String, Double> serversBefore = cpu(pids);
@@ -97,7 +97,7 @@ final class Meter {
                     failures,
                     client,
                     servers,
-                    // Without their names the servers would pass for others.
+                    // Without their process IDs, the servers' CPU time would be counted as other load.
                     knowsServers() ? Math.max(0, machine.busy() - machineBefore.busy() - own) : 0,
                     Math.max(0, machine.stolen() - machineBefore.stolen()),
                     processors);

@@ -5,7 +5,7 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code argosy bench mixed}. */
+/** The {@code argosy bench mixed} command, which measures sends while consumers read a large backlog. */
 @Command(
         name = "mixed",
         description = "Measures a producer that sends at a fixed rate while consumers read a backlog that is"

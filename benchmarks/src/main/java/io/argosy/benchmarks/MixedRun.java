@@ -6,11 +6,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Publishing at a rate: calm, and while consumers drain a backlog that memory does not hold. */
+/**
+ * Measures send latency at a fixed rate, first alone and then while consumers read a backlog that is larger than
+ * memory.
+ */
 final class MixedRun {
 
     private static final double FIRST_MESSAGE_SECONDS_MAX = 60;
-    /** Nothing ran the code that reads old messages before. Short, for the backlog must outlast what is counted. */
+    /**
+     * The warm-up for the code that reads old messages. It is short, because the backlog must outlast the measurement.
+     */
     private static final double DRAIN_WARM_UP_SECONDS = 10;
 
     private final Bed bed;
@@ -20,8 +25,8 @@ final class MixedRun {
     }
 
     /**
-     * @param paced what is published all the time
-     * @param fill what makes the backlog, with its limit
+     * @param paced the fixed-rate load that runs throughout
+     * @param fill the load that creates the backlog, with a message limit
      */
     Result run(Load.Shape paced, Load.Shape fill) throws Exception {
         bed.create(paced.target());

@@ -5,34 +5,37 @@ import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** What stands for the options that say where a cluster is and who speaks to it, if a command is not given them. */
+/** Provides default values for the connection and authentication options that a command line omits. */
 public interface OptionDefaults {
 
-    /** A program that has more to offer than the environment. */
+    /** A root command that provides more defaults than the environment variables, such as profiles. */
     interface Source {
-        /** Those of one of its commands, whose words are parsed already. */
+        /** Returns the defaults for a subcommand whose arguments have already been parsed. */
         OptionDefaults defaultsOf(CommandSpec command);
     }
 
-    /** @param option its long name without dashes, such as {@code secret-file} */
+    /** @param option the option's long name without leading dashes, such as {@code secret-file} */
     Optional<String> of(String option);
 
-    /** Those of the program that the command is a part of, or else the environment. */
+    /** Returns the root command's defaults if it provides any, and otherwise the defaults from the environment. */
     static OptionDefaults ofCommand(CommandSpec command) {
         return command.root().userObject() instanceof Source source ? source.defaultsOf(command) : in(System.getenv());
     }
 
-    /** A variable that is blank is not set. */
+    /** Returns defaults that come from environment variables. A blank variable is treated as unset. */
     static OptionDefaults in(Map<String, String> environment) {
         return option -> Optional.ofNullable(environment.get(variable(option))).filter(text -> !text.isBlank());
     }
 
-    /** {@code ARGOSY_SECRET_FILE} for {@code secret-file}. */
+    /** Returns an option's environment variable, such as {@code ARGOSY_SECRET_FILE} for {@code secret-file}. */
     static String variable(String option) {
         return "ARGOSY_" + option.toUpperCase(Locale.ROOT).replace('-', '_');
     }
 
-    /** What the option was given on the command line, after the command or before it; empty if that is blank. */
+    /**
+     * Returns the option's value on the command line, before or after the subcommand, or empty if it is missing or
+     * blank.
+     */
     static Optional<String> given(CommandSpec command, String option) {
         return valueIn(command, option).or(() -> valueIn(command.root(), option));
     }

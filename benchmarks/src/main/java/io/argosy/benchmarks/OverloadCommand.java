@@ -4,7 +4,7 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code argosy bench overload}. */
+/** The {@code argosy bench overload} command, which sends faster than the cluster's peak throughput. */
 @Command(
         name = "overload",
         description = "Sends faster than the cluster's peak throughput, and measures acknowledged messages,"
@@ -28,7 +28,7 @@ final class OverloadCommand extends BedCommand.WithTarget {
         parameters.put("producers", Integer.toString(producers));
         parameters.put("factor", Double.toString(factor));
         return bed.run(parameters, on -> {
-            // A sender that waits for room would not offer more than the peak.
+            // A blocking producer could not offer more than the peak rate.
             try (Driver impatient = bed.open(Map.of("maxBlockMillis", "0"))) {
                 return new OverloadRun(on).run(peak, impatient, producers, factor);
             }

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Finds the peak, then offers a multiple of it, and sorts what happens to it. */
+/**
+ * Measures peak throughput, then offers a multiple of that rate and counts acknowledgments, retryable errors and
+ * permanent errors.
+ */
 final class OverloadRun {
 
     private final Bed bed;

@@ -3,7 +3,7 @@ package io.argosy.benchmarks;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Waiting on the monotonic clock. */
+/** Sleeps until a deadline on the monotonic clock. */
 final class Pace {
 
     private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(20);

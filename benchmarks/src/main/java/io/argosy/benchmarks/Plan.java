@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** What scripts/bench.sh does one after the other: each system in turn, and all of it again for each run. */
+/**
+ * Computes the steps that {@code scripts/bench.sh} executes: the benchmarks of each system in turn, repeated for each
+ * run.
+ */
 final class Plan {
 
     static final int WARM_UP_SECONDS = 30;
@@ -16,7 +19,7 @@ final class Plan {
     private static final int COUNTED_SECONDS_MIN = 8;
     private static final int START_SECONDS = 25;
     private static final int CLUSTER_WARM_UP_SECONDS = 30;
-    /** In the order in which they run. */
+    /** The cluster configurations, in the order in which they run. */
     private static final List<String> CLUSTERS = List.of(
             "machine/none",
             "argosy/fsync",
@@ -29,9 +32,11 @@ final class Plan {
     private Plan() {}
 
     /**
-     * @param against systems beside Argosy
-     * @param only these contestants, empty = all of the systems
-     * @param minutes for everything together, 0 = as long as it takes
+     * The user's selection of benchmarks and durations.
+     *
+     * @param against the systems to run in addition to Argosy
+     * @param only the configurations to run, or empty for all configurations of the selected systems
+     * @param minutes the total time budget, or 0 for no limit
      */
     record Wish(
             List<Row> rows,
@@ -48,18 +53,18 @@ final class Plan {
         }
     }
 
-    /** Something that was measured before. */
+    /** A benchmark that already has a result and is skipped. */
     record Done(String row, String contestant, int run) {}
 
     /**
-     * One thing to do.
+     * One benchmark invocation.
      *
-     * @param fresh starts a new cluster
-     * @param row empty = only warms the cluster up
+     * @param fresh whether the step starts a new cluster
+     * @param row the scenario's ID, or empty if the step only warms up the cluster
      */
     record Step(int run, boolean fresh, Contestant contestant, String row, int timeoutSeconds, List<String> arguments) {
 
-        /** For the script: fields with a tab between them. */
+        /** Returns the step as tab-separated fields for the script. */
         String line() {
             return String.join(
                     "\t",
@@ -76,7 +81,7 @@ final class Plan {
 
     private record Task(Row row, Contestant contestant) {
 
-        /** @param warm whether there is a cluster that the row before has left as it was */
+        /** @param warm whether the previous scenario left a reusable cluster */
         boolean startsCluster(boolean warm) {
             return !warm || row.cluster() != Cluster.SHARED;
         }
@@ -120,7 +125,7 @@ final class Plan {
 
     private static List<Task> tasks(Wish wish, Set<Done> done, int run, String cluster) {
         List<Task> tasks = new ArrayList<>();
-        // Those that leave the cluster as it is come first, in one go.
+        // Scenarios that can share a cluster run first, back to back.
         for (boolean shares : List.of(true, false)) {
             for (Row row : wish.rows) {
                 for (String name : row.contestants()) {
@@ -137,7 +142,7 @@ final class Plan {
         return tasks;
     }
 
-    /** How much of the wanted times fits into the minutes. */
+    /** Returns the factor, from 0 to 1, by which the durations must be scaled to fit the time budget. */
     private static double share(Wish wish, Set<Done> done) {
         if (wish.minutes == 0) {
             return 1;

@@ -14,7 +14,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code plan}: for scripts/bench.sh, and not part of {@code argosy}. */
+/** The {@code plan} command, which prints the steps for {@code scripts/bench.sh}. It is not part of {@code argosy}. */
 @Command(
         name = "plan",
         description = "Prints the benchmark runs for scripts/bench.sh to execute.",
@@ -91,7 +91,7 @@ final class PlanCommand implements Callable<Integer> {
         return 0;
     }
 
-    /** A row's id, or its beginning with a star. */
+    /** Returns whether the pattern, which is an ID or a prefix followed by {@code *}, matches the scenario. */
     private static boolean matches(Row row, String wanted) {
         return wanted.endsWith("*")
                 ? row.id().startsWith(wanted.substring(0, wanted.length() - 1))

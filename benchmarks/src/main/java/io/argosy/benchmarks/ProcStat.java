@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.stream.Stream;
 
-/** CPU time and memory as Linux accounts them in {@code /proc}; CPU in ticks of 10 ms. */
+/** Reads CPU time and memory use from Linux's {@code /proc}, which counts CPU time in ticks of 10 ms. */
 final class ProcStat {
 
     private static final double TICKS_PER_SECOND = 100;
@@ -30,12 +30,12 @@ final class ProcStat {
     }
 
     /**
-     * CPU seconds of all processors since the start of the machine.
+     * The machine's cumulative CPU seconds.
      *
-     * @param busy of all processes, added up one by one: the kernel's own sum only samples what runs at each timer
-     *     tick, and counts a load that keeps step with the ticks several times. Without the kernel's threads, which do
-     *     writeback and the like for no single process
-     * @param stolen by other machines of the same host
+     * @param busy the sum over all processes. The kernel's own total is sampled at timer ticks, and overcounts load
+     *     that is synchronized with them. Kernel threads are excluded, because work such as writeback belongs to no
+     *     single process
+     * @param stolen the steal time, which the host gave to other virtual machines
      */
     record Machine(double busy, double stolen) {}
 
@@ -60,14 +60,14 @@ final class ProcStat {
         }
     }
 
-    /** CPU seconds of a process; empty if it is gone. */
+    /** Returns the CPU seconds of a process, or empty if it has exited. */
     OptionalDouble process(long pid) {
         return read(proc.resolve(Long.toString(pid)))
                 .map(process -> OptionalDouble.of(process.own))
                 .orElseGet(OptionalDouble::empty);
     }
 
-    /** Resident memory, MiB; empty if the process is gone. */
+    /** Returns the resident memory of a process in MiB, or empty if it has exited. */
     OptionalDouble residentMebibytes(long pid) {
         try {
             return Files.readString(proc.resolve(Long.toString(pid)).resolve("status"))
@@ -81,9 +81,9 @@ final class ProcStat {
     }
 
     /**
-     * CPU seconds of a process.
+     * The CPU seconds of a process.
      *
-     * @param withChildren with those of children that have ended
+     * @param withChildren the total including its terminated children
      */
     private record Cpu(long parent, double own, double withChildren) {}
 
@@ -97,7 +97,7 @@ final class ProcStat {
         return processes;
     }
 
-    /** Empty if the process is gone. */
+    /** Reads a process's {@code stat} file, and returns empty if the process has exited. */
     private static Optional<Cpu> read(Path folder) {
         String stat;
         try {
@@ -105,7 +105,7 @@ final class ProcStat {
         } catch (IOException gone) {
             return Optional.empty();
         }
-        // The second field is the command in parentheses, which may hold anything.
+        // The second field is the command name in parentheses, which can contain any character.
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
         double own = (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) / TICKS_PER_SECOND;
         double children = (Long.parseLong(fields[13]) + Long.parseLong(fields[14])) / TICKS_PER_SECOND;

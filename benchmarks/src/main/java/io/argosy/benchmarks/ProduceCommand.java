@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code argosy bench produce}. */
+/** The {@code argosy bench produce} command, which measures producer throughput and latency. */
 @Command(
         name = "produce",
         description = {

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Sends: as fast as it is acknowledged, at a rate, or one by one. */
+/** Benchmarks sends at maximum speed, at a fixed rate, or one message at a time. */
 final class ProduceRun {
 
     private final Bed bed;
@@ -17,8 +17,9 @@ final class ProduceRun {
     }
 
     /**
-     * @param producers clients to spread the threads over
-     * @param diskFolder where to measure, right afterwards, what the disk can do with the writes that were seen
+     * @param producers the number of clients over which the sending threads are spread
+     * @param diskFolder the directory in which to measure raw disk throughput afterward, with the write size that the
+     *     run produced
      */
     Result run(Load.Shape shape, int producers, Optional<Path> diskFolder) throws Exception {
         bed.create(shape.target());

@@ -7,7 +7,10 @@ import java.util.Locale;
 import java.util.OptionalDouble;
 import java.util.stream.Collectors;
 
-/** All results of a folder as Markdown: what was measured, row by row, and which aims are met. */
+/**
+ * Formats benchmark results as Markdown: one table per scenario, and a table of the performance targets that are met or
+ * missed.
+ */
 final class Report {
 
     private final List<Entry> entries;
@@ -16,7 +19,7 @@ final class Report {
         this.entries = List.copyOf(entries);
     }
 
-    /** The runs of a contestant. If one was measured again, the last one counts. */
+    /** Returns the runs of one configuration in a scenario. A repeated run replaces the earlier result. */
     private List<Entry> runs(String row, String contestant) {
         List<Entry> all = entries.stream()
                 .filter(entry -> entry.row().equals(row) && entry.contestant().equals(contestant))
@@ -37,7 +40,7 @@ final class Report {
                 .toList();
     }
 
-    /** The middle one; of an even number the mean of the two in the middle. */
+    /** Returns the median of a sorted list, or empty if the list is empty. */
     static OptionalDouble median(List<Double> sorted) {
         if (sorted.isEmpty()) {
             return OptionalDouble.empty();
@@ -96,7 +99,7 @@ final class Report {
                 .append(" |\n");
     }
 
-    /** Smallest, median, largest. */
+    /** Formats the minimum, median and maximum. */
     private static String cell(List<Double> sorted) {
         OptionalDouble median = median(sorted);
         if (median.isEmpty()) {
@@ -115,7 +118,7 @@ final class Report {
         return String.format(Locale.ROOT, Math.abs(value) >= 10 ? "%.1f" : "%.3g", value);
     }
 
-    /** Whether any of its runs had no quiet slice: what is made of it is a guess. */
+    /** Returns whether a run of the scenario had other load in every interval, which makes its results unreliable. */
     private boolean noisy(String row) {
         return entries.stream()
                 .anyMatch(entry -> entry.row().equals(row) && entry.slices() > 0 && entry.slicesQuiet() == 0);

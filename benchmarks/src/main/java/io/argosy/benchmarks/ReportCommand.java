@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code argosy bench report}. */
+/** The {@code argosy bench report} command, which summarizes a directory of results. */
 @Command(
         name = "report",
         description = "Summarizes the benchmark results in a directory. Shows the minimum, median and maximum"

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.HdrHistogram.Histogram;
 
-/** The figures of one measurement, by name, with units in the names. */
+/** The metrics of one benchmark run, keyed by names that include the unit. */
 final class Result {
 
     final Map<String, Double> figures = new LinkedHashMap<>();
@@ -19,7 +19,7 @@ final class Result {
         return this;
     }
 
-    /** Rate, CPU and failures of what the slices counted. */
+    /** Adds the throughput, CPU use and failures of the measurement intervals. */
     Result with(Slices measured, int bodyBytes) {
         slices = Optional.of(measured);
         Slice total = measured.total();
@@ -48,7 +48,7 @@ final class Result {
         return with("failures", (double) measured.failures());
     }
 
-    /** Latencies in nanoseconds. */
+    /** Adds latency percentiles from a histogram in nanoseconds. */
     Result with(Histogram nanos) {
         histogram = Optional.of(nanos);
         with("p50Micros", nanos.getValueAtPercentile(50) / 1e3);
@@ -74,7 +74,7 @@ final class Result {
         return slices;
     }
 
-    /** All latencies, in the compressed form of HdrHistogram. */
+    /** Returns the latency histogram in HdrHistogram's compressed form, encoded as Base64. */
     Optional<String> encodedHistogram() {
         return histogram.map(nanos -> {
             ByteBuffer buffer = ByteBuffer.allocate(nanos.getNeededByteBufferCapacity());

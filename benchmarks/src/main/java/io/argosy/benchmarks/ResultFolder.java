@@ -16,14 +16,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Results as lines of JSON in the files {@code *.jsonl} of a folder. */
+/** Reads and appends benchmark results, which are stored as JSON lines in the {@code *.jsonl} files of a directory. */
 final class ResultFolder {
 
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
     private ResultFolder() {}
 
-    /** What the report needs of a result. */
+    /** The fields of a result that the report uses. */
     record Entry(
             String row,
             String contestant,
@@ -50,7 +50,7 @@ final class ResultFolder {
                 StandardOpenOption.APPEND);
     }
 
-    /** Everything that was measured; lines cut short by a crash are left out. */
+    /** Reads all results in the directory, and skips lines that a crash truncated. */
     static List<Entry> read(Path folder) throws IOException {
         List<Entry> entries = new ArrayList<>();
         if (!Files.isDirectory(folder)) {

@@ -6,7 +6,7 @@ import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;
 
-/** One measurement as it is kept and shown. */
+/** One benchmark result with its settings, formatted as a JSON line or as a table. */
 record ResultLine(
         String command,
         Map<String, String> labels,
@@ -40,7 +40,7 @@ record ResultLine(
         return line;
     }
 
-    /** For the eye. */
+    /** Formats the result as a human-readable table. */
     String table() {
         StringBuilder text = new StringBuilder();
         result.figures.forEach(

@@ -9,11 +9,11 @@ import java.util.Locale;
 import java.util.function.Function;
 
 /**
- * One comparison.
+ * A benchmark scenario, which runs for several configurations and gets one table in the report.
  *
- * @param figures to show, the first one first
- * @param extraSeconds what it takes beside warming up and counting, about
- * @param command the arguments for a contestant
+ * @param figures the metrics to show, in column order
+ * @param extraSeconds the estimated time needed in addition to warm-up and measurement
+ * @param command returns the benchmark's arguments for a configuration
  */
 record Row(
         String id,
@@ -24,13 +24,13 @@ record Row(
         int extraSeconds,
         Function<Contestant, List<String>> command) {
 
-    /** What a contestant is measured on. */
+    /** The kind of cluster that a scenario needs. */
     enum Cluster {
-        /** One that is warm, and goes on to the next row. */
+        /** A warmed-up cluster that the next scenario can reuse. */
         SHARED,
-        /** One that is warm, and of no use afterwards. */
+        /** A warmed-up cluster that is discarded afterward. */
         OWN,
-        /** One that nothing ran on before; the row warms up what it needs. */
+        /** A cold cluster; the scenario does its own warm-up. */
         NEW
     }
 
@@ -112,7 +112,8 @@ record Row(
                 List.of("messagesPerSecond", "megabytesPerSecond", "firstMessageMillis"),
                 180,
                 contestant -> {
-                    // RocketMQ gives no disk space back, and the official client is slow to fill.
+                    // The backlogs are smaller because RocketMQ does not free disk space, and the RocketMQ gRPC client
+                    // fills slowly.
                     String messages = contestant.system().equals("rocketmq")
                             ? "1000000"
                             : contestant.name().equals("argosy-official") ? "500000" : "2000000";
@@ -143,7 +144,7 @@ record Row(
         rows.add(many("many-8", 1, 8));
         rows.add(many("many-50000", 1, 50_000));
         rows.add(manyFlatOut("many-peers-rocketmq", 15, "rocketmq", List.of()));
-        // A batch for each partition: larger ones would need more memory than the client has.
+        // The client keeps a batch for each partition, so larger batches would exceed its memory.
         rows.add(manyFlatOut(
                 "many-peers",
                 5,

@@ -4,13 +4,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What happened in a stretch of time; CPU in seconds.
+ * The message counts and CPU seconds of one measurement interval.
  *
- * @param messages acknowledged, or received
- * @param client CPU of this process
- * @param servers CPU of each server by name
- * @param others CPU of all other processes
- * @param stolen CPU that the host gave to other machines
+ * @param messages the number of acknowledged or received messages
+ * @param client the CPU time of this process
+ * @param servers the CPU time of each server, by name
+ * @param others the CPU time of all other processes
+ * @param stolen the CPU time that the host gave to other virtual machines
  */
 record Slice(
         double seconds,
@@ -22,7 +22,7 @@ record Slice(
         double stolen,
         int processors) {
 
-    /** Beyond this share of the machine, what others use moves the figures. */
+    /** The largest share of the machine's CPU that other load can use without distorting the results. */
     static final double OTHERS_SHARE_MAX = 0.08;
 
     Slice {
@@ -37,7 +37,7 @@ record Slice(
         return servers.values().stream().mapToDouble(Double::doubleValue).sum();
     }
 
-    /** Share of the machine that was not left to what is measured. */
+    /** Returns the share of the machine's CPU that other processes and virtual machines used. */
     double othersShare() {
         return (others + stolen) / (seconds * processors);
     }

@@ -3,7 +3,10 @@ package io.argosy.benchmarks;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The slices of one measurement: quiet ones count; if none was quiet, all do, and the result says so. */
+/**
+ * The intervals of one benchmark run. Only quiet intervals, which had little other load, are included in the result. If
+ * none was quiet, all are included, and the result is marked as noisy.
+ */
 final class Slices {
 
     private final List<Slice> all = new ArrayList<>();
@@ -28,7 +31,7 @@ final class Slices {
         return all.isEmpty();
     }
 
-    /** Whether the figures are those of quiet time. */
+    /** Returns whether at least one interval was quiet. */
     boolean quiet() {
         return quietCount() > 0;
     }
@@ -37,12 +40,12 @@ final class Slices {
         return quiet() ? all.stream().filter(Slice::quiet).toList() : List.copyOf(all);
     }
 
-    /** All that counts as one stretch. */
+    /** Returns the sum of the included intervals. */
     Slice total() {
         return counted().stream().reduce(Slice::plus).orElseThrow(() -> new IllegalStateException("nothing measured"));
     }
 
-    /** Everything that was refused or lost counts, however noisy the machine was. */
+    /** Returns the failures of all intervals, including the noisy ones. */
     long failures() {
         return all.stream().mapToLong(Slice::failures).sum();
     }

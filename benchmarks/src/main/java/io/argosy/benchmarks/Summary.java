@@ -5,7 +5,7 @@ import java.util.List;
 /** The median and the range of some values. */
 record Summary(double median, double min, double max) {
 
-    /** @param values at least one */
+    /** @param values the values; must not be empty */
     static Summary of(List<Double> values) {
         List<Double> sorted = values.stream().sorted().toList();
         return new Summary(Report.median(sorted).orElseThrow(), sorted.get(0), sorted.get(sorted.size() - 1));

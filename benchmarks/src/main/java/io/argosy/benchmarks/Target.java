@@ -3,11 +3,11 @@ package io.argosy.benchmarks;
 import java.util.List;
 
 /**
- * Where messages go.
+ * The topics and queues that a benchmark sends to.
  *
- * @param topics in turn
- * @param queues of each topic
- * @param everyQueue each queue in turn, else the client chooses
+ * @param topics the topics, used in round-robin order
+ * @param queues the number of queues of each topic
+ * @param everyQueue true to send to all queues in round-robin order, false to let the client choose
  */
 record Target(List<String> topics, int queues, boolean everyQueue) {
 

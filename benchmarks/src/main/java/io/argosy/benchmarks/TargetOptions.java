@@ -6,7 +6,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Option;
 
-/** Where messages go and what they look like, on the command line. */
+/** The command-line options for a benchmark's topics, queues and message size. */
 final class TargetOptions {
 
     @Option(

@@ -3,11 +3,12 @@ package io.argosy.benchmarks;
 import java.time.Duration;
 
 /**
- * How long a measurement takes.
+ * The durations of a benchmark run.
  *
- * @param warmUp before anything counts
- * @param counted quiet time wanted; if others disturb, up to {@link #longest()} is spent on getting it
- * @param slice stretch of time that counts or does not
+ * @param warmUp the time before the measurement starts
+ * @param counted the wanted measurement time without other load; on a busy machine, the measurement takes up to
+ *     {@link #longest()}
+ * @param slice the length of one interval, which is included or excluded as a whole
  */
 record Timing(Duration warmUp, Duration counted, Duration slice) {
 

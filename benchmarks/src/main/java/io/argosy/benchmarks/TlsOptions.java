@@ -8,7 +8,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** How all commands encrypt their connections; what is not said there is looked up in their defaults. */
+/** The TLS command-line options that all commands share. Omitted options come from {@link OptionDefaults}. */
 public final class TlsOptions {
 
     @Option(
@@ -46,7 +46,7 @@ public final class TlsOptions {
 
     private final OptionDefaults defaults;
 
-    /** @param defaults asked only once the words of the command are parsed */
+    /** @param defaults the option defaults, which are read only after the command line has been parsed */
     public TlsOptions(OptionDefaults defaults) {
         this.defaults = defaults;
     }
@@ -59,7 +59,7 @@ public final class TlsOptions {
         return Optional.ofNullable(given).or(() -> defaults.of(option).map(Path::of));
     }
 
-    /** Whether connections to client ports are encrypted. */
+    /** Returns whether connections to client ports use TLS. */
     public boolean isOn() {
         return tls
                 || isSet("tls")
@@ -68,26 +68,29 @@ public final class TlsOptions {
                 || certificate().isPresent();
     }
 
-    /** Whether any certificate is taken. An authority on the command line counts more than the environment. */
+    /** Returns whether certificate verification is skipped. A CA on the command line overrides an insecure default. */
     public boolean isInsecure() {
         return insecure || (authority == null && isSet("tls-insecure"));
     }
 
-    /** To trust. */
+    /** Returns the file with the CA certificate to trust. */
     public Optional<Path> authority() {
         return authority == null && isInsecure() ? Optional.empty() : file(authority, "tls-ca");
     }
 
-    /** Files of a certificate. A type of its own, since drivers of other systems run without Argosy's other modules. */
+    /**
+     * The files of a client certificate. This type is separate from the wire module's, because the drivers of other
+     * systems run without that module.
+     */
     public record Shown(Path certificateChain, Path key) {}
 
-    /** To show. */
+    /** Returns the client certificate to present. */
     public Optional<Shown> certificate() {
         return file(certificate, "tls-certificate")
                 .flatMap(chain -> file(key, "tls-key").map(its -> new Shown(chain, its)));
     }
 
-    /** What is wrong with them. */
+    /** Returns why the options are invalid, or empty if they are valid. */
     public Optional<String> problem() {
         if (authority != null && insecure) {
             return Optional.of("--tls-ca and --tls-insecure cannot be combined");
@@ -102,7 +105,7 @@ public final class TlsOptions {
                 : Optional.empty();
     }
 
-    /** The same, for another command: by the long names of the options, without dashes. */
+    /** Returns the effective options for passing to another command, keyed by long name without leading dashes. */
     public Map<String, String> options() {
         Map<String, String> options = new LinkedHashMap<>();
         if (isInsecure()) {

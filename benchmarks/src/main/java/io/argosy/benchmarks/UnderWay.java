@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** Counts sends whose outcome is not known, for clients that cannot be asked to wait for all of them. */
+/** Counts in-flight sends, so that a driver can flush a client that has no flush method. Thread-safe. */
 public final class UnderWay {
 
     private final AtomicLong count = new AtomicLong();
@@ -29,7 +29,7 @@ public final class UnderWay {
         }
     }
 
-    /** @throws TimeoutException if some are still under way then */
+    /** @throws TimeoutException if sends are still in flight after the timeout */
     public void awaitNone(Duration atMost) throws InterruptedException, TimeoutException {
         long leftNanos = atMost.toNanos();
         lock.lock();

@@ -12,9 +12,12 @@ import picocli.CommandLine.Command;
 @Command(name = "worker", description = "Runs the requests on standard input, one line of JSON each, until it ends.")
 final class WorkerCommand extends BedCommand {
 
-    /** Starts a line with figures as JSON. Client libraries also write to standard output. */
+    /**
+     * The prefix of an output line with results as JSON. It is needed because client libraries also write to standard
+     * output.
+     */
     static final String RESULT = "@result ";
-    /** Starts a line with the reason why a request failed. */
+    /** The prefix of an output line with the reason why a request failed. */
     static final String ERROR = "@error ";
 
     @Override

@@ -1,10 +1,11 @@
 /**
- * Reproducible load on Argosy and, through {@link io.argosy.benchmarks.Driver}, on the systems it is compared with: the
- * measuring loops are shared, only the driver differs. What is counted are acknowledgements; latencies are taken from
- * the time a message was due; CPU and memory of the client and of every server come from the operating system (Linux).
+ * Reproducible benchmarks of Argosy and the systems that it is compared with. All systems share the load generator and
+ * the measurement code, and differ only in their {@link io.argosy.benchmarks.Driver}. Throughput counts acknowledged
+ * messages, and latency is measured from each message's scheduled send time. CPU and memory use come from Linux's
+ * {@code /proc}.
  *
- * <p>Other load on the machine is metered, not assumed away: each measurement is cut into slices, and those in which
- * others used more than their share do not count.
+ * <p>Each run is divided into intervals. An interval is excluded from the result if other processes used too much CPU
+ * during it.
  */
 @NullMarked
 package io.argosy.benchmarks;

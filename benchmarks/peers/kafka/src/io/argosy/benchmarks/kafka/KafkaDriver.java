@@ -26,22 +26,22 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * Apache Kafka with its own client, {@code acks=all} and idempotence on. Options: {@code lingerMillis} (5), {@code
- * batchBytes} (128 KiB), {@code bufferBytes} (64 MiB), {@code requestBytes} (1 MiB), {@code pollRecords} (500),
- * {@code receiveBufferBytes} (64 KiB; -1 lets the kernel size the consumer's socket buffer), {@code assign} (false; true
- * assigns all partitions to the consumer, which then does not wait for a group rebalance).
+ * The benchmark driver for Apache Kafka, using Kafka's client with {@code acks=all} and idempotence. Options:
+ * {@code lingerMillis} (5), {@code batchBytes} (128 KiB), {@code bufferBytes} (64 MiB), {@code requestBytes} (1 MiB),
+ * {@code pollRecords} (500), {@code receiveBufferBytes} (64 KiB; -1 lets the kernel size the consumer's socket buffer),
+ * {@code assign} (false; true assigns all partitions to the consumer, which then does not wait for a group rebalance).
  */
 public final class KafkaDriver implements Driver {
 
     private static final short REPLICAS = 3;
-    /** What a replica keeps of a topic, so that a disk shared by three of them lasts. */
+    /** The retention size of a topic on each replica, so that three replicas do not fill their shared disk. */
     private static final long KEPT_BYTES = 4L << 30;
 
     private static final long SEGMENT_BYTES_MIN = 16L << 20;
     private static final long SEGMENT_BYTES_MAX = 1L << 30;
     /**
-     * An entry of 12 bytes for every 4 KiB fits. Kafka's default, 10 MB whatever the size of a segment, is filled with
-     * zeros at the first entry where the kernel reads far ahead: with thousands of partitions little else gets done.
+     * Sizes the index to fit one 12-byte entry per 4 KiB of log. With a large kernel read-ahead, the first entry
+     * zero-fills Kafka's default index of 10 MB, which dominates a run with thousands of partitions.
      */
     private static final long SEGMENT_BYTES_PER_INDEX_BYTE = 256;
 
@@ -55,7 +55,7 @@ public final class KafkaDriver implements Driver {
         this.admin = Admin.create(properties);
     }
 
-    /** Found by the name kafka. */
+    /** Provides this driver under the name {@code kafka}. */
     public static final class Found implements Provider {
 
         public Found() {}
@@ -93,7 +93,7 @@ public final class KafkaDriver implements Driver {
                     return;
                 }
             } catch (ExecutionException notYet) {
-                // Metadata travels; asked again below.
+                // The topic's metadata has not propagated yet, so the loop retries.
             }
             Thread.sleep(200);
         }

@@ -36,11 +36,14 @@ import org.apache.rocketmq.client.apis.producer.Transaction;
 import org.apache.rocketmq.client.apis.producer.TransactionResolution;
 
 /**
- * The official gRPC client, in plaintext, as the user of {@code ARGOSY_USER} if there is one. Topics are made by the
- * control program. Options: {@code connect} (leader or follower: producers whose connection goes elsewhere are given up
- * for new ones), {@code clientPorts} (of the nodes, in their order; empty if there is one door for all), {@code kind}
- * (normal, fifo, or transaction, which counts once it is committed; the client knows no asynchronous ones, so that many
- * threads send).
+ * The benchmark driver for the RocketMQ gRPC client. It connects without TLS, authenticates as {@code ARGOSY_USER} if
+ * that is set, and creates topics through the control program. Options:
+ * <ul>
+ *   <li>{@code connect}: leader or follower. Producers are recreated until one connects to such a node.
+ *   <li>{@code clientPorts}: the nodes' client ports in node order, or empty if all nodes share one endpoint.
+ *   <li>{@code kind}: normal, fifo or transaction. A transaction is counted when it commits. The client has no
+ *       asynchronous transactions, so the driver sends them from many threads.
+ * </ul>
  */
 public final class OfficialDriver implements Driver {
 
@@ -89,7 +92,7 @@ public final class OfficialDriver implements Driver {
         }
     }
 
-    /** Found by the name official. */
+    /** Provides this driver under the name {@code official}. */
     public static final class Found implements Provider {
 
         public Found() {}
@@ -167,7 +170,7 @@ public final class OfficialDriver implements Driver {
         return connected.isEmpty();
     }
 
-    /** Ports that this process has connections to. */
+    /** Returns the remote ports of this process's established TCP connections. */
     private static Set<Integer> connectedPorts() throws IOException {
         Set<String> inodes = new HashSet<>();
         try (Stream<Path> files = Files.list(Path.of("/proc/self/fd"))) {
@@ -178,7 +181,7 @@ public final class OfficialDriver implements Driver {
                         inodes.add(link.substring("socket:[".length(), link.length() - 1));
                     }
                 } catch (IOException closed) {
-                    // Closed since it was listed.
+                    // The file descriptor was closed after it was listed.
                 }
             }
         }
@@ -313,7 +316,7 @@ public final class OfficialDriver implements Driver {
         return consumer::close;
     }
 
-    /** The client tells too little to say no. */
+    /** Treats every failure as retryable, because the client's exceptions do not distinguish the cases. */
     @Override
     public boolean retryable(Throwable failure) {
         return true;
@@ -321,6 +324,6 @@ public final class OfficialDriver implements Driver {
 
     @Override
     public void close() {
-        // Producers and consumers have their own connections.
+        // There is nothing to close: producers and consumers own their connections.
     }
 }

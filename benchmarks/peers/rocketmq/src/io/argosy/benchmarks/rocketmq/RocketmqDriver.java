@@ -30,8 +30,8 @@ import org.apache.rocketmq.remoting.protocol.route.BrokerData;
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 
 /**
- * Apache RocketMQ through its remoting client. Options: {@code mode} (async, batch, autobatch), {@code batchMessages}
- * (64) for batch, {@code brokerPorts} (in the order of the nodes).
+ * The benchmark driver for the RocketMQ remoting client. Options: {@code mode} (async, batch or autobatch),
+ * {@code batchMessages} (64, for batch mode) and {@code brokerPorts} (in node order).
  */
 public final class RocketmqDriver implements Driver {
 
@@ -39,7 +39,7 @@ public final class RocketmqDriver implements Driver {
 
     private final Setup setup;
     private final DefaultMQAdminExt admin;
-    /** Of the topics made here, for sends to one queue after the other. */
+    /** The broker name of each topic that this driver created, for sends to a specific queue. */
     private final Map<String, String> brokers = new HashMap<>();
 
     RocketmqDriver(Setup setup) throws Exception {
@@ -50,7 +50,7 @@ public final class RocketmqDriver implements Driver {
         admin.start();
     }
 
-    /** Found by the name rocketmq. */
+    /** Provides this driver under the name {@code rocketmq}. */
     public static final class Found implements Provider {
 
         public Found() {}
@@ -88,7 +88,10 @@ public final class RocketmqDriver implements Driver {
         }
     }
 
-    /** With {@code -O topics=control}, for a system that lets no tool change topics without a key. */
+    /**
+     * Runs the topic command through the control program if {@code -O topics=control} is set, and returns whether it
+     * did. That option is for systems that reject topic changes from unauthenticated tools.
+     */
     private boolean isDoneByControl(String... arguments) throws Exception {
         if (!setup.option("topics", "").equals("control")) {
             return false;
@@ -127,7 +130,7 @@ public final class RocketmqDriver implements Driver {
                     return;
                 }
             } catch (Exception notYet) {
-                // The name server learns of it with the next registration.
+                // The name server learns about the topic with the broker's next registration.
             }
             Thread.sleep(100);
         }
@@ -220,7 +223,7 @@ public final class RocketmqDriver implements Driver {
                 @Override
                 public void onSuccess(SendResult result) {
                     underWay.end();
-                    // Auto-batching answers without a result.
+                    // With auto-batching, the callback gets no result.
                     boolean stored = result == null || result.getSendStatus() == SendStatus.SEND_OK;
                     completion.done(
                             messages, stored ? null : new IllegalStateException("" + result.getSendStatus()));
@@ -271,7 +274,7 @@ public final class RocketmqDriver implements Driver {
         return consumer::shutdown;
     }
 
-    /** Refusals are for flow control; nothing tells which are not. */
+    /** Treats every failure as retryable, because flow-control rejections cannot be distinguished from other errors. */
     @Override
     public boolean retryable(Throwable failure) {
         return true;

@@ -30,25 +30,25 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.bookkeeper.stats.StatsLogger;
 
-/** The class that the benchmark is told of; see {@code argosy.yaml} for its settings. */
+/** Argosy's driver for the OpenMessaging Benchmark. {@code argosy.yaml} documents its settings. */
 public final class ArgosyBenchmarkDriver implements BenchmarkDriver {
 
-    /** For name servers to hear of new topics. */
+    /** The maximum time to wait until the name servers know new topics. */
     private static final Duration ROUTES_MAX = Duration.ofSeconds(30);
 
     private static final long ROUTES_AGAIN_MILLIS = 200;
 
-    /** For questions about the cluster; load has the client's own. */
+    /** The timeout of metadata requests. Sends and receives use the client's default timeout. */
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     private DriverSettings settings = DriverSettings.DEFAULT;
     private List<Connection> connections = List.of();
     private final AtomicInteger dealt = new AtomicInteger();
 
-    /** For the benchmark. */
+    /** Creates the driver. The benchmark framework calls this constructor by reflection. */
     public ArgosyBenchmarkDriver() {}
 
-    /** @param shared the producer of all that need none of their own */
+    /** @param shared the producer that all benchmark producers on this connection use, if producers are shared */
     private record Connection(ArgosyClient client, Producer shared) {}
 
     @Override
@@ -89,10 +89,11 @@ public final class ArgosyBenchmarkDriver implements BenchmarkDriver {
     }
 
     /**
-     * Partitions are queues. Done when routes show them: who sent earlier would use as many as the servers' default.
+     * Creates topics with one queue per partition, and waits until the routes show those queues. A producer that
+     * started earlier would use the servers' default queue count.
      */
     @Override
-    @SuppressWarnings("NullAway") // There is no other value of Void.
+    @SuppressWarnings("NullAway") // Null is the only value of Void.
     public CompletableFuture<Void> createTopics(List<TopicInfo> topicInfos) {
         return completed(() -> {
             Map<String, Integer> queuesByTopic = new LinkedHashMap<>();
@@ -134,7 +135,10 @@ public final class ArgosyBenchmarkDriver implements BenchmarkDriver {
         }
     }
 
-    /** Topics whose routes show another number of queues, and that number. Asks anew: a client remembers its routes. */
+    /**
+     * Returns the topics whose route has a different queue count, with that count. Uses a new client, because clients
+     * cache routes.
+     */
     private Map<String, Integer> otherThan(Map<String, Integer> queuesByTopic) {
         Map<String, Integer> wrong = new LinkedHashMap<>();
         try (ArgosyClient client = asking()) {
@@ -198,7 +202,7 @@ public final class ArgosyBenchmarkDriver implements BenchmarkDriver {
 
     private record Subscription(String topic, String name) {}
 
-    /** The n-th of a subscription's consumers here reads each queue whose number leaves n. */
+    /** Starts pull consumers, and assigns each subscription's queues to its consumers in round-robin order. */
     private List<BenchmarkConsumer> pulling(List<ConsumerInfo> consumers) {
         Map<Subscription, Integer> counts = new HashMap<>();
         consumers.forEach(each -> counts.merge(subscription(each), 1, Integer::sum));
@@ -234,14 +238,14 @@ public final class ArgosyBenchmarkDriver implements BenchmarkDriver {
                 wanted.getSubscriptionName() + "-" + place);
     }
 
-    /** Waits for what was sent, then closes all connections. */
+    /** Waits for in-flight sends, then closes all connections. */
     @Override
     public void close() {
         connections.forEach(each -> each.client().close());
         connections = List.of();
     }
 
-    /** The benchmark waits for these futures at once: nothing is gained by another thread. */
+    /** Runs the work on the calling thread, because the benchmark waits for the future immediately. */
     private static <T> CompletableFuture<T> completed(Callable<T> work) {
         try {
             return CompletableFuture.completedFuture(work.call());

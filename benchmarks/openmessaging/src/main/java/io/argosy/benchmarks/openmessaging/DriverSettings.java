@@ -9,17 +9,17 @@ import java.io.File;
 import java.io.IOException;
 
 /**
- * What the driver's file says; {@code argosy.yaml} documents each key. What is left out has its default, an unknown key
- * is an error.
+ * The contents of the driver's YAML file; {@code argosy.yaml} documents each key. Omitted keys have defaults, and an
+ * unknown key is an error.
  *
- * @param name the benchmark's, for its results
- * @param driverClass the benchmark's, by which it finds the driver
- * @param endpoints name servers or brokers, host:port, with commas
- * @param secretFile the cluster's secret, for creating topics; empty: the servers create them, with their number of
- *     queues
- * @param topicPrefix how names of topics begin
- * @param connections clients per worker, each with a connection to each server; producers and consumers are dealt to
- *     them in turn
+ * @param name the name under which the benchmark reports results
+ * @param driverClass the class name by which the benchmark loads the driver
+ * @param endpoints the comma-separated {@code host:port} addresses of name servers or brokers
+ * @param secretFile the cluster secret file, for creating topics; if empty, topics are auto-created with the default
+ *     queue count
+ * @param topicPrefix the prefix of topic names
+ * @param connections the number of clients per worker, to which producers and consumers are assigned in round-robin
+ *     order
  */
 record DriverSettings(
         String name,
@@ -31,25 +31,25 @@ record DriverSettings(
         ProducerSettings producer,
         ConsumerSettings consumer) {
 
-    /** How a message carries the time from which end-to-end latency is counted. */
+    /** The source of the send timestamp from which end-to-end latency is measured. */
     enum SendTime {
-        /** Each its own, taken when the benchmark sends it, in a property. */
+        /** Each message has a property with the time at which the benchmark sent it. */
         MESSAGE,
-        /** That of its batch, taken when the batch leaves. */
+        /** Messages use the time at which their batch was sent. */
         BATCH
     }
 
     enum Mode {
-        /** Acknowledges each message; consumers of a subscription share it wherever they run. */
+        /** Push consumers, which acknowledge each message and share a subscription across all workers. */
         PUSH,
-        /** Reads queues and commits offsets; consumers of a subscription share its queues within one worker. */
+        /** Pull consumers, which commit offsets and divide a subscription's queues only within one worker. */
         PULL
     }
 
     /**
-     * Of each producer of ours.
+     * The settings of each Argosy producer.
      *
-     * @param shared whether the benchmark's producers on a connection share one of ours
+     * @param shared whether all benchmark producers on a connection share one Argosy producer
      */
     record ProducerSettings(
             boolean shared,
@@ -64,14 +64,14 @@ record DriverSettings(
             SendTime sendTime) {}
 
     /**
-     * One consumer.
+     * The settings of each consumer.
      *
-     * @param listenerThreads of a push consumer
-     * @param receives open at a time, of a push consumer
-     * @param cacheMessages that wait in a push consumer
-     * @param cacheBytes that wait in either kind
-     * @param pollMessages at once, at most, of a pull consumer
-     * @param commitMillis between commits of a pull consumer
+     * @param listenerThreads the number of listener threads of a push consumer
+     * @param receives the number of concurrent receive requests of a push consumer
+     * @param cacheMessages the maximum number of messages that a push consumer buffers
+     * @param cacheBytes the maximum number of bytes that a push or pull consumer buffers
+     * @param pollMessages the maximum number of messages per poll of a pull consumer
+     * @param commitMillis the interval between the offset commits of a pull consumer
      */
     record ConsumerSettings(
             Mode mode,
@@ -104,7 +104,7 @@ record DriverSettings(
                 .enable(MapperFeature.ACCEPT_CASE_INSENSITIVE_ENUMS)
                 .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
                 .build();
-        // Over the defaults, level by level.
+        // The file is merged recursively over the defaults.
         JsonNode merged =
                 yaml.readerForUpdating(yaml.<JsonNode>valueToTree(DEFAULT)).readValue(file);
         return yaml.treeToValue(merged, DriverSettings.class);

@@ -2,10 +2,13 @@ package io.argosy.benchmarks.openmessaging;
 
 import io.argosy.client.ReceivedMessage;
 
-/** From when on end-to-end latency counts: milliseconds since 1970 by the producer's clock. */
+/**
+ * Encodes and reads the send timestamp from which end-to-end latency is measured, in epoch milliseconds of the
+ * producer's clock.
+ */
 final class PublishTime {
 
-    /** Short, since each message carries it. */
+    /** The name of the timestamp property, kept short because every message carries it. */
     static final String PROPERTY = "t";
 
     private static final int RADIX = 36;

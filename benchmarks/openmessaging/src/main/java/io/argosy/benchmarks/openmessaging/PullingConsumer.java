@@ -9,7 +9,7 @@ import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Polls on a thread of its own until it is closed, and commits from time to time. */
+/** A benchmark consumer that polls on its own thread until it is closed, and commits offsets periodically. */
 final class PullingConsumer implements BenchmarkConsumer {
 
     private static final Logger log = LoggerFactory.getLogger(PullingConsumer.class);
@@ -30,7 +30,7 @@ final class PullingConsumer implements BenchmarkConsumer {
         thread.setDaemon(true);
     }
 
-    /** @param consumer with its queues */
+    /** @param consumer a pull consumer whose queues are already assigned */
     static PullingConsumer start(
             PullConsumer consumer, ConsumerCallback callback, Duration commitInterval, String name) {
         PullingConsumer started = new PullingConsumer(consumer, callback, commitInterval, name);
@@ -53,7 +53,7 @@ final class PullingConsumer implements BenchmarkConsumer {
                 return;
             } catch (ArgosyException e) {
                 if (!e.retryable()) {
-                    // The benchmark shows the rest: a backlog that grows.
+                    // The benchmark will also report a growing backlog.
                     log.error("consumer stopped thread={}", thread.getName(), e);
                     return;
                 }

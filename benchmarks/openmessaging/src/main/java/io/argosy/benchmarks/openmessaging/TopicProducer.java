@@ -12,9 +12,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What the benchmark takes for a producer: one topic.
+ * Adapts an Argosy producer to the benchmark's producer interface, which sends to one topic.
  *
- * @param own whether nothing else uses the producer
+ * @param own whether this adapter is the producer's only user
  */
 record TopicProducer(Producer producer, boolean own, String topic, SendTime sendTime, InstantSource clock)
         implements BenchmarkProducer {
@@ -25,14 +25,17 @@ record TopicProducer(Producer producer, boolean own, String topic, SendTime send
         if (sendTime == SendTime.MESSAGE) {
             message.property(PublishTime.PROPERTY, PublishTime.text(clock.millis()));
         }
-        // Stored with the message, as other systems do, and not only used to choose the queue.
+        // The key selects the queue and is also stored with the message, as in other systems.
         key.ifPresent(text -> message.keys(text).partitionKey(text));
         Outcome outcome = new Outcome();
         producer.sendAsync(message.build(), outcome);
         return outcome;
     }
 
-    /** Waits for what was sent. A producer that is shared is closed with its connection. */
+    /**
+     * Waits for in-flight sends and closes the producer, unless it is shared. A shared producer closes with its
+     * connection.
+     */
     @Override
     public void close() {
         if (own) {
@@ -43,7 +46,7 @@ record TopicProducer(Producer producer, boolean own, String topic, SendTime send
     private static final class Outcome extends CompletableFuture<Void> implements SendListener {
 
         @Override
-        @SuppressWarnings("NullAway") // There is no other value of Void.
+        @SuppressWarnings("NullAway") // Null is the only value of Void.
         public void stored(SendReceipt receipt) {
             complete(null);
         }

@@ -1,9 +1,10 @@
 /**
- * Argosy under the OpenMessaging Benchmark, through our own client. Each of the benchmark's producers and consumers is
- * one of ours, unless settings say that producers be shared; connections are shared by all that were dealt to them.
+ * The OpenMessaging Benchmark driver for Argosy, based on the Argosy Java client. Each benchmark producer or consumer
+ * maps to one Argosy producer or consumer, unless the settings enable shared producers. Producers and consumers share a
+ * configurable number of connections.
  *
- * <p>Threads: the benchmark calls the driver on one thread and producers on several; its callbacks run on network
- * threads (sends) and on threads of the consumers.
+ * <p>The benchmark calls the driver on one thread and the producers on several threads. Send callbacks run on network
+ * threads, and message callbacks on the consumers' threads.
  */
 @NullMarked
 package io.argosy.benchmarks.openmessaging;
