@@ -4,15 +4,15 @@ import io.argosy.proto.v2.Code;
 import java.util.Optional;
 import java.util.Set;
 
-/** What tag, keys and user properties of a message must be like (client-plane 5), each rule with its code. */
+/** Validates the tag, keys and user properties of a message (client-plane 5). Each rule has its own error code. */
 public final class AttributeRules {
 
     public static final int PROPERTIES_MAX = 128;
 
-    /** Of user properties, tag and keys together. */
+    /** The maximum total size of the user properties, tag and keys. */
     public static final int BYTES_MAX = 16 << 10;
 
-    /** Names that servers of this protocol use themselves, and refuse for user properties. */
+    /** The property names that RocketMQ servers use internally and reject as user properties. */
     private static final Set<String> RESERVED_KEYS = Set.of(
             "KEYS",
             "TAGS",
@@ -68,7 +68,7 @@ public final class AttributeRules {
 
     private AttributeRules() {}
 
-    /** The rule that is broken. */
+    /** A violated rule, with its error code and message. */
     public record Broken(Code code, String reason) {
 
         /** Returns the name of the code, for callers that do not depend on RocketMQ's types. */
@@ -106,9 +106,9 @@ public final class AttributeRules {
     }
 
     /**
-     * Numbers of them all.
+     * Validates the number of user properties and the total size of the attributes.
      *
-     * @param bytes UTF-8 bytes of user properties, tag and keys
+     * @param bytes the UTF-8 size of the user properties, tag and keys
      */
     public static Optional<Broken> sizes(int propertyCount, long bytes) {
         if (propertyCount > PROPERTIES_MAX) {

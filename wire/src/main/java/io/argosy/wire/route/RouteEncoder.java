@@ -26,29 +26,35 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Answers QueryRoute and QueryAssignment for legal topic names. */
+/** Builds the responses to QueryRoute and QueryAssignment. Callers must validate the topic name first. */
 public final class RouteEncoder {
 
-    /** Queues with another broker id are not used by producers and simple consumers. */
+    /** The broker ID in every route. Producers and simple consumers ignore queues with any other ID. */
     private static final int MASTER_ID = 0;
 
     /**
-     * Any queue of the topic in that group. One assignment means one long poll at a time per consumer, topic and
-     * group; an answer carries up to 32 messages of all queues, as in the official proxy.
+     * The queue ID that stands for all queues of the topic in a broker group. A consumer then has one long poll at a
+     * time per topic and broker group, and each response can hold messages of all queues, as with RocketMQ's proxy.
      */
     private static final int ANY_QUEUE = -1;
 
-    /** An answer has messages of one message group alone, and each assignment is one long poll. */
+    /**
+     * The number of assignments, and thus concurrent long polls, for a FIFO topic. Each response holds messages of only
+     * one message group.
+     */
     private static final int FIFO_POLLS = 8;
 
-    /** The first message decides. */
+    /** The message types that a topic accepts before it is auto-created. The first message determines its type. */
     private static final List<MessageType> TYPES_OF_NEW_TOPICS =
             List.of(MessageType.NORMAL, MessageType.FIFO, MessageType.DELAY, MessageType.TRANSACTION);
 
-    /** For two replicas 64 lists, for three 729. */
+    /**
+     * The number of duplicate addresses that {@link #inAnotherWay} appends, which gives 64 distinct lists for two
+     * replicas and 729 for three.
+     */
     private static final int REPEATED = 6;
 
-    /** For one replica, so many lists. */
+    /** The number of distinct address lists for a single replica. */
     private static final int REPEATED_ALONE = 16;
 
     private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
@@ -59,16 +65,16 @@ public final class RouteEncoder {
         this.source = source;
     }
 
-    /** As {@link RouteSource#whenFresh}. */
+    /** Runs the callback once the topic's route is up to date; see {@link RouteSource#whenFresh}. */
     public void whenFresh(Resource topic, Runnable answer) {
         source.whenFresh(topic.getName(), answer);
     }
 
     /**
-     * All queues of the topic in all groups.
+     * Returns the topic's queues in all broker groups.
      *
-     * @param topic by its full name
-     * @param namespace that keeps the client's names apart: the answer calls the topic as the client does; else empty
+     * @param topic the topic with its full name
+     * @param namespace the client's isolated namespace, which is removed from the names in the response, or empty
      */
     public QueryRouteResponse queryRoute(Resource topic, String namespace, Caller caller) {
         List<Place> places = places(topic.getName(), caller);
@@ -81,13 +87,13 @@ public final class RouteEncoder {
         QueryRouteResponse.Builder response = QueryRouteResponse.newBuilder().setStatus(Statuses.OK);
         List<List<MessageQueue>> byGroup =
                 places.stream().map(place -> queues(told, place, caller)).toList();
-        // Ours finds the queue of a key by its place in the list, and all do so for a message group.
+        // Clients map message groups to queues by list position, and the Argosy client also maps keys that way.
         if (caller == Caller.ARGOSY
                 || places.stream().anyMatch(place -> place.acceptTypes().contains(MessageType.FIFO))) {
             byGroup.forEach(response::addAllMessageQueues);
             return response.build();
         }
-        // The groups in turn: a failed send is repeated at the next queue.
+        // The broker groups are interleaved, because clients retry a failed send on the next queue.
         int longest = byGroup.stream().mapToInt(List::size).max().orElseThrow();
         for (int i = 0; i < longest; i++) {
             for (List<MessageQueue> queues : byGroup) {
@@ -106,7 +112,7 @@ public final class RouteEncoder {
         List<MessageQueue> queues = new ArrayList<>();
         for (int round = 0; round < brokers.size(); round++) {
             for (int id = 0; id < place.queueCount(); id++) {
-                // A failed send is repeated at the next one, which is better another replica.
+                // Clients retry a failed send on the next entry, which should therefore be another replica.
                 queues.add(brokers.get((round + id) % brokers.size()).setId(id).build());
             }
         }
@@ -114,10 +120,11 @@ public final class RouteEncoder {
     }
 
     /**
-     * One assignment per group: sharing among consumers is done by the server, message by message. Where messages come
-     * in order there are several, whatever queues the topic has, so that message groups are worked on side by side.
+     * Returns one assignment per broker group, because the broker distributes individual messages among the consumers.
+     * A FIFO topic gets several assignments, regardless of its queue count, so that message groups are consumed in
+     * parallel.
      *
-     * @param namespace as in {@link #queryRoute}
+     * @param namespace the client's isolated namespace, as in {@link #queryRoute}
      */
     public QueryAssignmentResponse queryAssignment(Resource topic, String namespace, Caller caller) {
         List<Place> places = places(topic.getName(), caller);
@@ -152,7 +159,10 @@ public final class RouteEncoder {
                         .build();
     }
 
-    /** The status for a topic that is unknown and not created on the fly; Node's tests look for this text. */
+    /**
+     * Returns the status for an unknown topic that is not auto-created. The tests of the Node.js client look for this
+     * text.
+     */
     public static Status topicNotFound(String topic) {
         return Statuses.of(
                 Code.TOPIC_NOT_FOUND, "CODE: 17  DESC: No topic route info in name server for the topic: " + topic);
@@ -164,8 +174,9 @@ public final class RouteEncoder {
     }
 
     /**
-     * Without those in a group that is dead, as long as there are others. Messages in order keep their
-     * place: clients choose it by the number of queues, and a message must not overtake those that wait for the group.
+     * Returns the topic's queues for this client, and omits unavailable broker groups if the client needs that and
+     * others remain. FIFO queues are never omitted: clients choose a queue by the queue count, and a message must not
+     * overtake earlier messages in the unavailable group.
      */
     public List<Place> places(String topic, Caller caller) {
         List<Place> places = closedWhereLeaving(places(topic));
@@ -179,7 +190,10 @@ public final class RouteEncoder {
         return answering.isEmpty() ? places : answering;
     }
 
-    /** Queues of a group that is leaving take no messages, as long as another group does. */
+    /**
+     * Removes write permission from the queues of a broker group that is being drained, if another group can take its
+     * messages.
+     */
     private static List<Place> closedWhereLeaving(List<Place> places) {
         if (places.size() <= 1 || places.stream().noneMatch(Place::standsIn)) {
             return places;
@@ -195,14 +209,17 @@ public final class RouteEncoder {
                 .toList();
     }
 
-    /** Known places, or the one where the first message would create the topic (D18); asking stores nothing. */
+    /**
+     * Returns the topic's known queues, or the queues that its first message would create (D18). The query creates
+     * nothing.
+     */
     private List<Place> places(String topic) {
         List<Place> places = source.places(topic);
         if (!places.isEmpty() || !ResourceNames.creatable(topic)) {
             return places;
         }
         if (ResourceNames.isDeadLetters(topic)) {
-            // Each broker group creates its own, with one queue, when it has a letter. Clients may only read.
+            // Each broker group creates its own single-queue dead-letter topic on demand. Clients can only read it.
             return source.groups().stream()
                     .map(group -> new Place(group, 1, List.of(MessageType.NORMAL), Permission.READ))
                     .toList();
@@ -213,8 +230,9 @@ public final class RouteEncoder {
     }
 
     /**
-     * The group in which the first message creates the topic. Those that are silent, and then those that are leaving,
-     * come last. While an older replica is there, all follow its rule: it would refuse the message otherwise.
+     * Returns the broker group in which the first message auto-creates the topic. Unavailable groups are the last
+     * choice, and groups being drained the second last. While any replica runs an older version, all servers choose by
+     * name as that version does, because it would otherwise reject the message.
      */
     public static Optional<Group> creator(String topic, List<Group> groups) {
         boolean byName =
@@ -233,9 +251,9 @@ public final class RouteEncoder {
     }
 
     /**
-     * The group as brokers that the caller can use, the best one first. Most callers get one broker with all addresses.
-     * Those that can use only one address get a broker for each replica, so that there is another one when a replica
-     * dies. Each replica takes calls for all queues.
+     * Represents a broker group as brokers that the client can use, in order of preference. Most clients get one broker
+     * with all addresses. Clients that use only one address get one broker per replica, so that they can fail over.
+     * Every replica accepts requests for all queues.
      */
     static List<Broker> brokers(Group group, Caller caller) {
         List<Replica> replicas = caller.livingOnly() ? living(group) : group.replicas();
@@ -288,9 +306,9 @@ public final class RouteEncoder {
     }
 
     /**
-     * The Java client looks several names up once, and keeps what it found for as long as it gets the same list.
-     * Another one for each set of processes makes it look again: some of the replicas come twice, at the end, where
-     * they cost nothing.
+     * Appends duplicate addresses in a pattern that changes when a replica restarts. The Java client resolves a list of
+     * host names once and caches the result until the list changes, so a new pattern makes it resolve them again.
+     * Duplicates at the end cost nothing.
      */
     private static List<Replica> inAnotherWay(List<Replica> replicas) {
         long processes = 0;
@@ -310,8 +328,9 @@ public final class RouteEncoder {
     }
 
     /**
-     * Several names go out as if they were literal: official clients refuse more than one under the scheme for names.
-     * So does one with an underscore to Java, whose gRPC refuses it as a name.
+     * Chooses the address scheme. Several host names are labeled as IPv4, because RocketMQ's clients accept only one
+     * address under the domain name scheme. So is a single name with an underscore for Java clients, whose gRPC rejects
+     * it as a host name.
      */
     private static AddressScheme scheme(List<Replica> replicas, Caller caller) {
         if (replicas.stream().anyMatch(replica -> isIpv6(replica.clientHost()))) {
