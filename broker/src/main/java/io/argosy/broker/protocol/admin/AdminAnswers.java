@@ -18,7 +18,7 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 
-/** Pieces of answers. */
+/** Builds the statuses and other common parts of admin responses. */
 final class AdminAnswers {
 
     static final AdminStatus OK =
@@ -42,9 +42,9 @@ final class AdminAnswers {
     }
 
     /**
-     * How a change of a consumer group ended.
+     * Converts the outcome of a consumer group change to a response status.
      *
-     * @param command shows whether it happened
+     * @param command the CLI command with which the operator can check whether the change took effect
      */
     static AdminStatus ofGroupChange(Outcome<?> outcome, String command) {
         if (outcome.isDone()) {
@@ -68,8 +68,8 @@ final class AdminAnswers {
                                 + "' to see whether it took effect");
     }
 
-    /** An answer of the method that has a status and nothing else. */
-    @SuppressWarnings("unchecked") // It is built from the method's own answer.
+    /** Builds a response for the given RPC that contains only a status. */
+    @SuppressWarnings("unchecked") // The result is built from the RPC's own response prototype.
     static <A> A of(MethodDescriptor<?, A> method, AdminStatus status) {
         Message empty = (Message) ((PrototypeMarshaller<A>) method.getResponseMarshaller()).getMessagePrototype();
         return (A) empty.newBuilderForType()
@@ -114,7 +114,7 @@ final class AdminAnswers {
         return ByteString.copyFrom(bytes.flip());
     }
 
-    /** @return how many items a page has, if so many are asked for */
+    /** Returns the page size for a requested limit, applying the default and the maximum. */
     static int page(int limit) {
         return limit <= 0 ? PAGE_DEFAULT : Math.min(limit, PAGE_MAX);
     }

@@ -26,13 +26,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** The port for tools, and their calls for users, which come to the port for clients. */
+/** The gRPC server on the admin port. It also provides the admin service that users call on the client port. */
 public final class AdminListener implements AutoCloseable {
 
     static final int REQUEST_BYTES_MAX = 1 << 20;
     private static final Duration GRACE = Duration.ofSeconds(1);
 
-    /** So that a few long lists leave room for a look at the group's state. */
+    /** Enough threads that a few slow list requests do not block status requests. */
     private static final int THREADS = 4;
 
     private static final int WAITING_MAX = 64;
@@ -45,11 +45,11 @@ public final class AdminListener implements AutoCloseable {
     private final FeatureCalls features;
 
     /**
-     * Opens the port.
+     * Binds the admin port and starts the server.
      *
-     * @param replicas admin addresses of the other replicas, as far as they are known
-     * @param prover proves the cluster secret to them
-     * @throws IOException if the address can't be bound
+     * @param replicas looks up the admin address of another replica, if it is known
+     * @param prover authenticates to the other replicas with the cluster secret
+     * @throws IOException if the address cannot be bound
      */
     public AdminListener(
             InetSocketAddress listen,
@@ -73,7 +73,7 @@ public final class AdminListener implements AutoCloseable {
         ClientRights rights = parts.rights();
         builder.addService(ServerInterceptors.intercept(
                 service, new NotedChanges(changes, calls, words, threads), new Callers.WithSecret(rights)));
-        // Users may call as often as they like: that must not keep others from the admin port.
+        // Users get a separate thread pool, so that their requests cannot starve the admin port.
         userThreads = new OwnThreads("operators", THREADS, WAITING_MAX);
         forUsers = ServerInterceptors.intercept(
                 service,
@@ -83,17 +83,20 @@ public final class AdminListener implements AutoCloseable {
         server = builder.build().start();
     }
 
-    /** The same calls for the port of clients: users sign them, and need the rights to them. */
+    /**
+     * Returns the admin service for the client port, where requests must be signed by a user with the required
+     * permissions.
+     */
     public ServerServiceDefinition forUsers() {
         return forUsers;
     }
 
-    /** Which feature level another member says it knows. */
+    /** Asks another replica which feature level it supports. */
     public CompletableFuture<Integer> featureLevel(ReplicaId member) {
         return features.ask(member);
     }
 
-    /** Up to which index another member knows the log to be committed. */
+    /** Asks another replica for its commit index. */
     public CompletableFuture<Long> committedAt(ReplicaId member) {
         return leaderAdmin
                 .ask(member, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance())
@@ -109,7 +112,7 @@ public final class AdminListener implements AutoCloseable {
                 .toArray(CompletableFuture[]::new));
     }
 
-    /** The port that was bound, for a configured port of 0. */
+    /** Returns the bound port, which the operating system chooses if the configured port is 0. */
     public int port() {
         return server.getPort();
     }

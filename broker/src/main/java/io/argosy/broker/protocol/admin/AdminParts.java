@@ -18,13 +18,13 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * What admin commands look at and change.
+ * The broker components that admin commands read and modify.
  *
- * @param more adds what other parts of the broker know to the description of the replica
- * @param stops of other replicas
- * @param askedTransactions how often producers were asked about them
- * @param messages that are stored here
- * @param cluster opens the secrets of users
+ * @param more adds information from other components to a {@code DescribeReplica} response
+ * @param stops the stop reasons that other replicas reported
+ * @param askedTransactions the number of status checks sent for each open transaction
+ * @param messages searches the messages stored on this replica
+ * @param cluster the cluster secret, which decrypts the users' secrets
  */
 public record AdminParts(
         String groupName,
@@ -39,26 +39,34 @@ public record AdminParts(
         ClusterSecret cluster,
         Controls controls) {
 
-    /** Parts of {@link io.argosy.raft.Member#services()}, separated by commas. */
+    /** The prefix of the client address in the comma-separated list {@link io.argosy.raft.Member#services()}. */
     public static final String SERVICE_CLIENT = "client=";
 
     public static final String SERVICE_ADMIN = "admin=";
 
     /**
-     * Of this process.
+     * Operations that affect only this broker process.
      *
-     * @param drain for so long another replica should lead
-     * @param reload waits for the disk
+     * @param drain makes this replica avoid leadership for the given duration
+     * @param reload reloads the configuration; blocks on disk I/O
      */
     public record Controls(Consumer<Duration> drain, Function<ReloadRequest, ReloadResponse> reload, Timers timers) {}
 
-    /** Waits for the disk. */
+    /** Searches the messages stored on this replica. Both methods block on disk I/O. */
     public interface Messages {
 
-        /** @throws IllegalArgumentException if the query goes on from a place that is none */
+        /**
+         * Returns one page of the messages that match the query.
+         *
+         * @throws IllegalArgumentException if the query's continuation token is invalid
+         */
         MessageSearch.Page find(Query query);
 
-        /** @param group tells of this one alone; empty for all */
+        /**
+         * Returns the history of the message with the given ID.
+         *
+         * @param group the only consumer group to include, or empty for all groups
+         */
         Life life(String id, String group);
     }
 }

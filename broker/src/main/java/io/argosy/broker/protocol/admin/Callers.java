@@ -26,33 +26,43 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Finds out who makes an operator's call; its command asks {@link Operator#current}. */
+/**
+ * The gRPC interceptors that identify the caller of an admin request. Handlers get the result from
+ * {@link Operator#current}.
+ */
 final class Callers {
 
     private static final Metadata.Key<byte[]> PASSED_ON_BY =
             Metadata.Key.of("argosy-passed-on-by-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
-    /** From where a call is refused to where that is noted; no caller sees it. */
+    /**
+     * An internal trailer that carries the denied resource to the audit interceptor, which removes it from the
+     * response.
+     */
     private static final Metadata.Key<byte[]> REFUSED_AT =
             Metadata.Key.of("argosy-refused-at-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
     private Callers() {}
 
-    /** @param resource that the caller lacks a right to; may be empty */
+    /**
+     * Returns the trailers for a permission-denied error.
+     *
+     * @param resource the resource for which the caller lacks a permission; may be empty
+     */
     static Metadata refusedAt(String resource) {
         Metadata trailers = new Metadata();
         trailers.put(REFUSED_AT, resource.getBytes(StandardCharsets.UTF_8));
         return trailers;
     }
 
-    /** For a call that goes to another replica on behalf of the operator. */
+    /** Returns the headers that identify the original caller of a request forwarded to another replica. */
     static Metadata passedOnBy(Operator operator) {
         Metadata headers = new Metadata();
         headers.put(PASSED_ON_BY, operator.told().toByteArray());
         return headers;
     }
 
-    /** On a port that the cluster secret guards. */
+    /** Identifies callers on the admin port, who have already authenticated with the cluster secret. */
     static final class WithSecret implements ServerInterceptor {
         private final ClientRights rights;
 
@@ -91,7 +101,7 @@ final class Callers {
         }
     }
 
-    /** On the port for clients: by the signature that clients send, whether access control is on or not. */
+    /** Authenticates callers on the client port by their request signature, even if access control is disabled. */
     static final class Users implements ServerInterceptor {
         private final ClientRights rights;
         private final Noticed noticed;
@@ -133,7 +143,7 @@ final class Callers {
         }
 
         private Identity identify(AccessTable table, ClientHeaders told, String host) {
-            // The right secret always gets through: else anybody could keep a user out by wrong ones.
+            // A correct secret is always accepted. Otherwise anyone could lock a user out with failed logins.
             Identity identity = table.identifyOperator(told);
             String user = AccessTable.accessKey(told.authorization());
             if (identity.isKnown()) {
@@ -152,7 +162,7 @@ final class Callers {
         }
     }
 
-    /** Tells of a command that its user had no right to. */
+    /** Records an audit event if the call ends with a permission-denied error. */
     private static final class Watched<Q, A> extends SimpleForwardingServerCall<Q, A> {
         private final Operator operator;
         private final Noticed noticed;

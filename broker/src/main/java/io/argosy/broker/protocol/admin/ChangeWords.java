@@ -18,26 +18,26 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** How a note of an operator's call reads. */
+/** Builds the text of the audit event for an admin request. */
 final class ChangeWords {
 
-    /** Of a note: many are kept. */
+    /** The maximum length of a text field in an audit event. It is small because many events are retained. */
     static final int CHARS_MAX = 1000;
 
     static final String REDRIVE = "send dead letters back";
     static final String REDRIVE_TO_GROUP = "redrive dead letters to their group";
 
     /**
-     * Which calls of a method are noted, and how they are told.
+     * Defines which requests of an RPC are audited, and how they are described.
      *
-     * @param action such as "create topic"; empty if no call changes anything
-     * @param names fields of the request that hold the name of what is changed, and what stands before it
-     * @param alone done also while no leader can note it
-     * @param looks whether a request changes nothing
+     * @param action the name of the action, such as "create topic"; empty for a read-only RPC
+     * @param names maps each request field that names the changed resource to a prefix such as "topic:"
+     * @param alone whether the request is executed even if no leader can record the audit event
+     * @param looks tests whether a request is read-only, such as a dry run
      */
     record Note<Q>(String action, Map<String, String> names, boolean alone, Predicate<Q> looks) {
 
-        /** For calls that change nothing, and those between servers. */
+        /** Returns the rule for RPCs that are not audited: read-only RPCs and RPCs between servers. */
         static <Q> Note<Q> none() {
             return new Note<>("", Map.of(), false, request -> true);
         }
@@ -62,7 +62,10 @@ final class ChangeWords {
             return new Note<>(action, Map.of("name", "group:", "group", "group:"), false, looks);
         }
 
-        /** For what helps where the disks are full, and then nothing can be noted. */
+        /**
+         * Returns a rule that audits on a best-effort basis, for commands that must work even when the disks are full
+         * and no audit event can be written.
+         */
         static <Q> Note<Q> ifItCan(String action) {
             return ifItCan(action, request -> false);
         }
@@ -77,13 +80,13 @@ final class ChangeWords {
     }
 
     /**
-     * What is noted of a call.
+     * The description of one request in the audit log.
      *
-     * @param resource empty if it has no name
+     * @param resource the changed resource, or empty if the request names none
      */
     record Words(String action, String resource, String details, boolean alone) {
 
-        /** A command that is asked again because it failed, or goes on in steps, is one change. */
+        /** Returns a key that is equal for retries of a failed command and for all steps of a multi-step command. */
         String sameChange() {
             return action + '\n' + resource + '\n' + (goesOnInSteps() ? "" : details);
         }
@@ -95,12 +98,16 @@ final class ChangeWords {
 
     private final SharedSettings settings;
 
-    /** @param settings as they are before a change */
+    /**
+     * Creates a formatter.
+     *
+     * @param settings the current cluster settings, against which a requested change is compared
+     */
     ChangeWords(SharedSettings settings) {
         this.settings = settings;
     }
 
-    /** Of the note of a change. */
+    /** Returns the kind of audit event that the RPC produces. */
     static NoteKind kind(MethodDescriptor<?, ?> method) {
         return method.getFullMethodName()
                         .equals(AdminGrpc.getReplaceSettingsMethod().getFullMethodName())
@@ -108,7 +115,7 @@ final class ChangeWords {
                 : NoteKind.NOTE_KIND_CHANGE;
     }
 
-    /** Empty for a call that changes nothing. */
+    /** Describes the request, or returns empty if the request is read-only. */
     <Q> Optional<Words> of(Note<Q> note, Q asked) {
         if (note.looks.test(asked)) {
             return Optional.empty();
@@ -120,7 +127,7 @@ final class ChangeWords {
         return Optional.of(new Words(note.action, cut(resource(request, note.names)), cut(details), note.alone));
     }
 
-    /** How a call ended, from its answer. */
+    /** Extracts the status to record in the audit log from a response. */
     static AdminStatus outcome(Message answer) {
         return answer instanceof ReplaceSettingsResponse replaced && replaced.getOutdated()
                 ? AdminAnswers.status(
@@ -141,11 +148,11 @@ final class ChangeWords {
                 .orElse("");
     }
 
-    /** All that is set and can be read: what are bytes may be secret. */
+    /** Lists the fields that are set, except for bytes fields, which may contain secrets. */
     private static String details(Message message, Set<String> without) {
         return message.getAllFields().entrySet().stream()
                 .filter(field -> field.getKey().getJavaType() != JavaType.BYTE_STRING
-                        // The note has a time of its own.
+                        // The audit event has its own timestamp.
                         && !field.getKey().getName().equals("changed_millis")
                         && !without.contains(field.getKey().getName()))
                 .map(field -> field.getKey().getName().replace('_', ' ') + ' ' + value(field.getValue()))

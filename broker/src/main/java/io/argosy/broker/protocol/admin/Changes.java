@@ -28,16 +28,21 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Has the leader note what operators do, writes it into the server's log, and tells of it. */
+/**
+ * Records audit events in the replicated audit log through the leader, copies them to the broker's log file, and serves
+ * the request that lists them.
+ */
 final class Changes {
 
-    /** One line for each note, so that they can be collected elsewhere. */
+    /** Logs one line per audit event, for external log collectors. */
     private static final Logger log = LoggerFactory.getLogger("audit");
 
-    /** Of one user: no other one's notes give way to them. */
+    /** The number of events retained per user and kind. One user's events never evict those of another user. */
     private static final int KEPT_OF_A_USER = 1_000;
 
-    /** Of users and rights, and of callers that are no users. */
+    /**
+     * The number of events retained for changes to users and permissions, and per kind for callers that are not users.
+     */
     private static final int KEPT = 10_000;
 
     private final AdminParts parts;
@@ -53,7 +58,7 @@ final class Changes {
         noticed.into(this::notice);
     }
 
-    /** What is noted beyond changes. */
+    /** Returns the recorder of audit events other than changes: failed logins, denied requests and message reads. */
     Noticed noticed() {
         return noticed;
     }
@@ -70,20 +75,23 @@ final class Changes {
         });
     }
 
-    /** Not before all replicas know the command. */
+    /** Returns whether the audit log is enabled, which requires all replicas to support its command. */
     boolean areNoted() {
         return parts.state().features().isOn(Feature.AUDIT);
     }
 
-    /** Whether there is room for more than changes, which would push out those. */
+    /**
+     * Returns whether events other than changes are recorded. They need separate retention limits, or they would evict
+     * the changes.
+     */
     boolean isMoreNoted() {
         return parts.state().features().isOn(Feature.AUDIT_ROOMS);
     }
 
     /**
-     * Notes what an operator is about to do.
+     * Records a change before it is executed.
      *
-     * @return its number, or why it is not noted; never fails
+     * @return the event number, or the reason why the event was not recorded; never completes exceptionally
      */
     CompletableFuture<NoteChangeResponse> note(ChangeNote note) {
         return note(NoteChange.NEW, note).thenApply(answer -> {
@@ -94,7 +102,7 @@ final class Changes {
         });
     }
 
-    /** Notes how it ended; as {@link #note(ChangeNote)}. */
+    /** Records the outcome of the change with the given event number. The result is as in {@link #note(ChangeNote)}. */
     CompletableFuture<NoteChangeResponse> ended(long about, ChangeOutcome outcome) {
         if (outcome.getCode() != AdminCode.ADMIN_CODE_OK) {
             log.info("change={} was not applied code={} why={}", about, outcome.getCode(), outcome.getMessage());
@@ -102,7 +110,11 @@ final class Changes {
         return note(about, outcome);
     }
 
-    /** @param number 0 if it is only in the log */
+    /**
+     * Writes an audit event to the broker's log file.
+     *
+     * @param number the event number, or 0 if the event is not in the replicated audit log
+     */
     static void write(long number, ChangeNote note) {
         log.info(
                 "change={} kind={} user={} address={} what={} {} details={}",
@@ -115,7 +127,11 @@ final class Changes {
                 note.getDetails());
     }
 
-    /** @param about as {@link NoteChange} has it */
+    /**
+     * Proposes an audit record, forwarding it to the leader if necessary.
+     *
+     * @param about the number of the event whose outcome this is, or {@link NoteChange#NEW} for a new event
+     */
     private CompletableFuture<NoteChangeResponse> note(long about, MessageLite content) {
         NoteChangeRequest request = NoteChangeRequest.newBuilder()
                 .setAbout(about)
@@ -141,7 +157,7 @@ final class Changes {
         return noted;
     }
 
-    /** For another replica. */
+    /** Handles an audit record that another replica forwarded. */
     void note(NoteChangeRequest request, OperatorCall<NoteChangeResponse> call) {
         propose(request, outcome -> call.answer(answer(outcome)));
     }
@@ -168,7 +184,10 @@ final class Changes {
         return new NoteChange(clock.millis(), NoteChange.NEW, room, kept, content);
     }
 
-    /** One that cannot be read is of a newer program, and has the room of those without a user. */
+    /**
+     * Parses an audit event. An unparsable event comes from a newer version and is retained like an event without a
+     * user.
+     */
     private static ChangeNote read(ByteBuffer content) {
         try {
             return ChangeNote.parseFrom(content.duplicate());

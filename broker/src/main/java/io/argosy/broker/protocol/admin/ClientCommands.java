@@ -11,7 +11,7 @@ import io.argosy.wire.access.Right.Resource;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Clients: only the leader hears of all of them. */
+/** Handles the admin request that lists clients. It runs on the leader, the only replica that knows all clients. */
 record ClientCommands(ClientRegistry clients) {
 
     void list(ListClientsRequest request, OperatorCall<ListClientsResponse> call) {
@@ -28,7 +28,7 @@ record ClientCommands(ClientRegistry clients) {
         return response.build();
     }
 
-    /** At least so many, if there are, of those that the operator may know of. */
+    /** Returns the clients that the caller may see: at least {@code count} of them, if that many exist. */
     private List<SeenClient> seen(Operator operator, ListClientsRequest request, int count) {
         List<SeenClient> seen = new ArrayList<>();
         String after = request.getAfter();
@@ -54,7 +54,7 @@ record ClientCommands(ClientRegistry clients) {
     }
 
     private static ClientInfo info(SeenClient client, Operator operator) {
-        // A consumer group tells which topics it reads.
+        // A caller who may describe a consumer group may also see which topics the group reads.
         boolean whole = !client.group().isEmpty() || seesAll(operator);
         ClientInfo.Builder info = ClientInfo.newBuilder()
                 .setClientId(client.clientId())

@@ -44,7 +44,9 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Consumer groups. */
+/**
+ * Handles the admin requests that list, describe and delete consumer groups, or remove a group's topics and filters.
+ */
 final class ConsumerGroupCommands {
 
     private static final Logger log = LoggerFactory.getLogger(ConsumerGroupCommands.class);
@@ -67,13 +69,13 @@ final class ConsumerGroupCommands {
         Operator operator = Operator.current();
         Map<String, GroupReading> readings = parts.leading().clients().readings();
         SortedSet<String> all = new TreeSet<>(parts.state().progress().groups());
-        // If all that its consumers asked for was refused, nothing is stored of the group yet.
+        // A group has no stored state yet if all of its consumers' filters were rejected.
         readings.forEach((name, reading) -> {
             if (reading.hasRefusedFilter()) {
                 all.add(name);
             }
         });
-        // Nor is anything stored for broadcasting consumers.
+        // Broadcasting consumers have no stored state either.
         all.addAll(parts.leading().remotingGroups().names());
         List<String> after = all.stream()
                 .filter(name -> name.compareTo(request.getAfter()) > 0)
@@ -112,7 +114,7 @@ final class ConsumerGroupCommands {
         if (parts.state().progress().group(request.getName()).isPresent()) {
             describeSettled(request, call);
         } else {
-            // A consumer has its first messages a moment before its group is in the log.
+            // A consumer receives its first messages shortly before its group is written to the log.
             parts.leading().consuming().whenSettled(Context.current().wrap(() -> describeSettled(request, call)));
         }
     }
@@ -121,7 +123,7 @@ final class ConsumerGroupCommands {
         List<RefusedFilter> refused = figures.refusedFilters(request.getName());
         RemotingGroups remoting = parts.leading().remotingGroups();
         Optional<ConsumerMode> mode = remoting.mode(request.getName());
-        // Nothing is stored of a group whose consumers broadcast, or whose filters were all rejected.
+        // A group has no stored state if its consumers broadcast, or if all of its filters were rejected.
         Optional<GroupView> found = parts.state()
                 .progress()
                 .group(request.getName())
@@ -262,7 +264,7 @@ final class ConsumerGroupCommands {
                                 .build()));
     }
 
-    /** Refuses the call if consumers of the group are connected; false if there are none. */
+    /** Rejects the request and returns true if the group has, or may have, connected consumers. */
     static boolean refusesForConsumers(AdminParts parts, String name, OperatorCall<?> call) {
         List<String> clients = parts.leading().clients().clientsOf(name);
         if (!clients.isEmpty()) {
@@ -274,7 +276,7 @@ final class ConsumerGroupCommands {
         return !clients.isEmpty() || refusesAfterFailover(parts, name, call);
     }
 
-    /** Rejects the call if the group may have consumers that this leader does not know yet; false if it knows all. */
+    /** Rejects the request and returns true if the group may have consumers that this new leader does not know yet. */
     private static boolean refusesAfterFailover(AdminParts parts, String name, OperatorCall<?> call) {
         Optional<String> problem = parts.leading().offsetConsumers().failoverProblem(name);
         problem.ifPresent(why -> call.refuse(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, why));
@@ -282,7 +284,7 @@ final class ConsumerGroupCommands {
     }
 
     void forgetTopic(ForgetTopicRequest request, OperatorCall<ForgetTopicResponse> call) {
-        // The group may have begun a moment ago.
+        // The group may have just started consuming, so wait for its pending writes.
         parts.leading().consuming().whenSettled(() -> forgetSettled(request.getGroup(), request.getTopic(), call));
     }
 
@@ -331,12 +333,12 @@ final class ConsumerGroupCommands {
                 "there is no consumer group " + name + "; run 'argosy group list' to list the consumer groups");
     }
 
-    /** What living consumers of the group want of the topic. */
+    /** Returns the filters that the group's live consumers use for the topic. */
     private Set<Filter> filters(String group, String topic) {
         return parts.leading().clients().filters(group, topic).orElse(Set.of());
     }
 
-    /** A new leader knows the filters of remoting consumers before those of all clients. */
+    /** Returns the filters to display. Falls back to those of remoting consumers, which a new leader learns first. */
     private Stream<GroupFilter> shownFilters(String group, String topic) {
         Set<Filter> all = filters(group, topic);
         return all.isEmpty()
@@ -368,7 +370,7 @@ final class ConsumerGroupCommands {
                 .toList();
     }
 
-    /** Clients that hold messages, and those that wait for some: a client that acknowledges at once holds none. */
+    /** Returns the number of in-flight messages for the clients that have the most. */
     private static Map<String, Long> largestHolders(GroupView group) {
         return group.inFlightByClient().entrySet().stream()
                 .filter(holder -> !holder.getKey().isEmpty())
@@ -382,7 +384,7 @@ final class ConsumerGroupCommands {
         return Stream.concat(
                         group.clientIds().stream().map(ClientKey::clientId),
                         parts.leading().clients().clientsOf(group.name()).stream())
-                .filter(id -> !id.isEmpty()) // No client has a message that waits for its next attempt.
+                .filter(id -> !id.isEmpty()) // A message that is waiting for redelivery has an empty client ID.
                 .distinct()
                 .sorted()
                 .toList();

@@ -14,8 +14,8 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * What an operator sees of a message: with the right to describe its topic, where it is and what became of it; its
- * body, keys and properties with the right to subscribe.
+ * Decides which parts of a message an admin caller may see. The describe permission on the topic reveals the message's
+ * location and history. The subscribe permission also reveals its body, keys and properties.
  *
  * <p>A deleted topic that can still be restored keeps the permissions of its name. The log can also hold messages of a
  * topic that was deleted permanently. Such a topic has no name, so only superusers see its messages.
@@ -42,7 +42,10 @@ record ContentRights(Operator operator, Topics topics) {
         return topics.stored(topicId).map(TopicView::name).orElse("");
     }
 
-    /** What a consumer said of a failure may quote the message, and the dead letters of its group have it. */
+    /**
+     * Returns whether the operator may read consumers' failure reasons. A reason may quote the message and is also
+     * stored in the group's dead-letter queue, so both subscribe permissions are required.
+     */
     boolean readsFailures(int topicId, String group) {
         return reads(topicId)
                 && operator.may(Action.SUBSCRIBE, Resource.TOPIC, ResourceNames.DEAD_LETTER_PREFIX + group);
@@ -53,7 +56,7 @@ record ContentRights(Operator operator, Topics topics) {
         return name.isEmpty() ? operator.isSuperuser() : operator.may(action, Resource.TOPIC, name);
     }
 
-    /** The message, or what is left of it for an operator that may not read it. */
+    /** Returns the serialized message, with its content removed if the caller may not read it. */
     static ByteString shown(ByteBuffer message, boolean readable) {
         if (readable) {
             return ByteString.copyFrom(message.duplicate());
@@ -61,11 +64,11 @@ record ContentRights(Operator operator, Topics topics) {
         try {
             return withoutContent(Message.parseFrom(message.duplicate())).toByteString();
         } catch (InvalidProtocolBufferException e) {
-            return ByteString.EMPTY; // It cannot be read by others either, and they see why.
+            return ByteString.EMPTY; // Callers who may read the content get the raw bytes and see the parse error.
         }
     }
 
-    /** What is kept is named, so that a field of a later version is left out. */
+    /** Copies an explicit list of fields, so that fields added by later versions stay hidden. */
     private static Message withoutContent(Message message) {
         SystemProperties from = message.getSystemProperties();
         SystemProperties.Builder kept = SystemProperties.newBuilder()
@@ -76,7 +79,7 @@ record ContentRights(Operator operator, Topics topics) {
         if (from.hasDeliveryTimestamp()) {
             kept.setDeliveryTimestamp(from.getDeliveryTimestamp());
         }
-        // Dead letters of a message group go back in its order, and so lists of them name it.
+        // Dead-letter listings show the message group, because messages are redriven in order within it.
         if (from.hasMessageGroup()) {
             kept.setMessageGroup(from.getMessageGroup());
         }

@@ -12,17 +12,20 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What operators change in this process alone. Nothing of it is stored: a restart ends it. */
+/**
+ * Handles the admin requests that affect only this process: drain, set log level and reload. Their effects are not
+ * persisted.
+ */
 final class ControlCommands {
 
     private static final Logger log = LoggerFactory.getLogger(ControlCommands.class);
 
-    /** A replica that is drained and forgotten is fit to lead again after it. */
+    /** The duration of a drain. It expires so that a replica that nobody undrains can become leader again. */
     private static final Duration DRAIN = Duration.ofHours(1);
 
     private final AdminParts.Controls controls;
 
-    /** Empty within a program that logs another way. */
+    /** Empty if the broker is embedded in a program that does not use Logback. */
     private final Optional<LogLevels> levels;
 
     ControlCommands(AdminParts.Controls controls) {

@@ -27,8 +27,9 @@ import java.util.SortedSet;
 import java.util.stream.Stream;
 
 /**
- * Deleted topics and consumer groups that can come back. Rights hang on names and entries on ids, so a change is
- * refused unless the id has the name that the request says. All of it runs at the leader, which knows that best.
+ * Handles the admin requests that list, restore and purge soft-deleted topics and consumer groups. Permissions apply to
+ * names but log entries use IDs, so a request is rejected unless its ID and name match. All requests run on the leader,
+ * which has the latest state.
  */
 final class DeletedCommands {
 
@@ -44,7 +45,7 @@ final class DeletedCommands {
         this.clock = clock;
     }
 
-    /** That it has when it is back. */
+    /** Returns the name that the topic or group will have once it is restored. */
     static String newName(UndeleteRequest request) {
         return request.getNewName().isEmpty() ? request.getName() : request.getNewName();
     }
@@ -162,8 +163,9 @@ final class DeletedCommands {
     }
 
     /**
-     * Consumers, by group, that may hold offsets of another topic that has had the name since. They read and commit by
-     * name: at 50 in the old topic and at 212 in the other one, they would never get 50 to 211.
+     * Returns the consumers, by group, that may hold offsets of a newer topic with the same name. These consumers read
+     * and commit by topic name: at offset 50 in the old topic and 212 in the newer one, they would skip offsets 50 to
+     * 211.
      */
     private SortedMap<String, SortedSet<String>> withOtherOffsets(TopicView old, UndeleteRequest request) {
         String name = newName(request);
@@ -248,7 +250,12 @@ final class DeletedCommands {
         return request.getReplace() ? Undo.Step.REPLACE : Undo.Step.BACK;
     }
 
-    /** @param idOfName that it was to get: a request whose answer was lost finds its own work there */
+    /**
+     * Returns OK if the resource is already restored, as after a retry whose first response was lost, and otherwise a
+     * not-found error.
+     *
+     * @param idOfName the ID of the resource that now has the target name
+     */
     private static AdminStatus unlessBack(String kind, UndeleteRequest request, Optional<Integer> idOfName) {
         return idOfName.equals(Optional.of(request.getId())) ? AdminAnswers.OK : missing(kind, request.getName());
     }

@@ -16,19 +16,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells operators of messages that a consumer group fails on; of the first few also id and keys, which are read from
- * the log.
+ * Describes the messages that a consumer group keeps failing to process. For the first few, it also reads the ID and
+ * keys from the log.
  */
 record FailingMessages(QueueMessages messages, IntFunction<String> topicName, ContentRights rights) {
 
     private static final Logger log = LoggerFactory.getLogger(FailingMessages.class);
 
-    /** Each may have 4 MiB. */
+    /** The maximum number of messages read from the log. Each can be as large as 4 MiB. */
     private static final int READ_MAX = 10;
 
     private static final long READ_SECONDS_MAX = 2;
 
-    /** In the same order. Never fails: a message that cannot be read soon is told by its place alone. */
+    /**
+     * Describes the messages in the given order. Never fails: a message that cannot be read in time is reported without
+     * its ID and keys.
+     */
     CompletableFuture<List<FailingMessage>> of(List<Failing> failing) {
         List<CompletableFuture<FailingMessage>> all = new ArrayList<>();
         for (Failing message : failing) {

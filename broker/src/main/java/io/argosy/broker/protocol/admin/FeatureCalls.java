@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The feature level, as operators see and change it, and the check that a new replica's program knows the group's
- * level.
+ * Handles the admin requests that show, hold and raise the feature level, and checks that a new replica supports the
+ * broker group's level.
  */
 record FeatureCalls(Upgrade upgrade, LeaderAdmin others) {
 
@@ -41,7 +41,7 @@ record FeatureCalls(Upgrade upgrade, LeaderAdmin others) {
                         upgrade.rise().risesIn().map(Duration::toMillis).orElse(0L));
     }
 
-    /** What another member says it knows; a program that knows of no levels says nothing. */
+    /** Asks another replica for its feature level. A version that reports none counts as the lowest level. */
     CompletableFuture<Integer> ask(ReplicaId member) {
         return others.ask(member, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance())
                 .thenApply(FeatureCalls::level);
@@ -52,8 +52,9 @@ record FeatureCalls(Upgrade upgrade, LeaderAdmin others) {
     }
 
     /**
-     * Adds the replica if it can read what the group stores. The leader asks it, at its port for tools. One that does
-     * not answer there is taken as it always was: if it is too old, it stops by itself and says so.
+     * Adds the replica if it supports the broker group's feature level, which the leader checks through the replica's
+     * admin port. A replica that does not respond is added anyway: if it is too old, it stops itself and logs the
+     * reason.
      */
     CompletableFuture<OperatorResult> admit(
             AddLearner newcomer, boolean leading, Supplier<CompletableFuture<OperatorResult>> add) {

@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** How much topics hold, and how far consumer groups are, as applied here. */
+/** Computes the message counts of topics and the lag of consumer groups from this replica's applied state. */
 record Figures(ReplicatedState state, ClientRegistry registry, Consuming consuming, RemotingGroups remoting) {
 
     static Figures of(AdminParts parts) {
@@ -35,10 +35,10 @@ record Figures(ReplicatedState state, ClientRegistry registry, Consuming consumi
         long messages = 0;
         long written = 0;
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
-            // First, because it may rise up to the end.
+            // Read the start offset first, because it can advance up to the end offset concurrently.
             long first = state.queues().minOffset(topic.topicId(), queueId);
             long end = state.queues().maxOffset(topic.topicId(), queueId);
-            messages += Math.max(0, end - first); // The topic may be deleted meanwhile.
+            messages += Math.max(0, end - first); // The topic may be deleted concurrently.
             written += end;
         }
         return TopicFigures.newBuilder()
@@ -48,7 +48,7 @@ record Figures(ReplicatedState state, ClientRegistry registry, Consuming consumi
                 .build();
     }
 
-    /** In the order of the names. */
+    /** Returns the statistics of the consumer groups, in the order of {@code names}. */
     List<GroupFigures> ofGroups(List<String> names, Map<String, GroupReading> readings) {
         Map<String, Integer> clients = registry.countByGroup();
         return names.stream()

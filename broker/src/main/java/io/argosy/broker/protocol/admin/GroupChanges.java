@@ -20,7 +20,7 @@ import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Changes of the broker group's replicas, carried out by its leader. */
+/** Handles the admin requests that change the Raft membership or transfer leadership. The leader executes them. */
 record GroupChanges(AdminParts parts, FeatureCalls features) {
 
     private static final Logger log = LoggerFactory.getLogger(GroupChanges.class);
@@ -42,7 +42,10 @@ record GroupChanges(AdminParts parts, FeatureCalls features) {
         decide(asked, call, decided);
     }
 
-    /** Only a leader carries out and gives reasons; what it passes on comes with the leader's own id. */
+    /**
+     * Returns whether this replica decided as the leader: only a leader succeeds or gives a reason. A forwarded
+     * response already carries the leader's ID.
+     */
     private static boolean isOfLeader(AdminStatus status, String reason) {
         return status.getCode() == AdminCode.ADMIN_CODE_OK || !reason.isEmpty();
     }
@@ -78,7 +81,10 @@ record GroupChanges(AdminParts parts, FeatureCalls features) {
         };
     }
 
-    /** Read by the directory of the replicas, which knows no more of a newcomer. */
+    /**
+     * Encodes the addresses for the membership entry, which is the replica directory's only source for a new replica's
+     * addresses.
+     */
     private static String services(HostPort client, HostPort admin) {
         return AdminParts.SERVICE_CLIENT + client + "," + AdminParts.SERVICE_ADMIN + admin;
     }

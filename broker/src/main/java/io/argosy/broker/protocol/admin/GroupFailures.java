@@ -11,13 +11,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Counts the messages of a consumer group that wait for another attempt by what its consumers said of the last one. */
+/**
+ * Counts a consumer group's messages that await redelivery, grouped by the failure reason that the consumer reported.
+ */
 record GroupFailures(AppliedProgress progress, Topics topics) {
 
     private static final int LOOKS_MAX = 2000;
     private static final int KINDS_MAX = 10;
 
-    /** The most frequent first, as far as the caller may read them. */
+    /** Returns the failure reasons that the caller may read, most frequent first. */
     List<GroupFailure> of(String group, ContentRights rights) {
         List<Refused> refused = progress.refused(group, topicId -> rights.readsFailures(topicId, group), LOOKS_MAX);
         Map<Refused, GroupFailure.Builder> byKind = new LinkedHashMap<>();

@@ -17,17 +17,20 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
-/** How consumer groups are served. */
+/** Handles the admin request that creates a consumer group or changes its settings. */
 record GroupSettingCommands(AdminParts parts, InstantSource clock) {
 
     private static final int ATTEMPTS_MAX = 1000;
     private static final int DELAYS_MAX = 64;
-    /** As long as full topics keep messages for an unused group, unless that was configured; not longer. */
+    /**
+     * The longest retention of an unused filter. It equals the default time for which a full topic retains messages for
+     * an unused group.
+     */
     private static final Duration KEEP_FILTERS_MAX = Duration.ofDays(7);
 
     private static final int REASON_CHARS_MAX = 1000;
 
-    /** The longest time that a message may be invisible. */
+    /** The longest retry delay, which equals the maximum invisible duration. */
     private static final long DELAY_MILLIS_MAX = Duration.ofHours(12).toMillis();
 
     void configure(ConfigureGroupRequest request, OperatorCall<ConfigureGroupResponse> call) {
@@ -68,7 +71,8 @@ record GroupSettingCommands(AdminParts parts, InstantSource clock) {
             call.refuse(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, ignored.get());
             return;
         }
-        // A group that is only created must not win over the settings that it has in another broker group.
+        // A group created without settings gets timestamp 0, so that it does not override its settings in another
+        // broker group.
         long changedMillis =
                 settings.equals(GroupSettings.NONE) ? 0 : call.changeTime(request.getChangedMillis(), clock.millis());
         call.change(
@@ -80,7 +84,10 @@ record GroupSettingCommands(AdminParts parts, InstantSource clock) {
                         .build());
     }
 
-    /** Only the leader knows the consumers. A follower forwards the request to it. */
+    /**
+     * Returns why the start position cannot be changed. Only the leader knows the consumers, and a follower forwards
+     * the request to it.
+     */
     private Optional<String> startProblem(String name, GroupSettings wanted) {
         boolean changesStart = wanted.start().isPresent()
                 && !wanted.start()
@@ -138,14 +145,20 @@ record GroupSettingCommands(AdminParts parts, InstantSource clock) {
                 .ackTimeout(ackTimeout(request));
     }
 
-    /** Below its feature level, a request to restore the default changes nothing and must not reach the log. */
+    /**
+     * Returns the requested acknowledgement timeout. Below its feature level, a request to restore the default changes
+     * nothing and must not reach the log.
+     */
     private Optional<Duration> ackTimeout(ConfigureGroupRequest request) {
         return request.hasAckTimeoutMillis() && parts.state().features().isOn(Feature.ACK_TIMEOUT)
                 ? Optional.of(Duration.ofMillis(request.getAckTimeoutMillis()))
                 : Optional.empty();
     }
 
-    /** Below its feature level every group has the default, and the log cannot say so. */
+    /**
+     * Returns the requested policy. Below its feature level, every group uses the default and the log cannot store the
+     * setting.
+     */
     private Optional<GroupSettings.IfAllFail> ifAllFail(ConfigureGroupRequest request) {
         if (!request.hasIfAllFail() || !parts.state().features().isOn(Feature.GROUPS_WAIT)) {
             return Optional.empty();
@@ -173,7 +186,7 @@ record GroupSettingCommands(AdminParts parts, InstantSource clock) {
                 : Optional.empty();
     }
 
-    /** What makes a group's settings these, whatever they were. */
+    /** Builds the request that gives a group exactly these settings, whatever it had before. */
     private static ConfigureGroupRequest request(GroupSettings own) {
         ConfigureGroupRequest.Builder request = ConfigureGroupRequest.newBuilder()
                 .setAttempts(own.attempts().orElse(0))
@@ -192,7 +205,7 @@ record GroupSettingCommands(AdminParts parts, InstantSource clock) {
         return request.build();
     }
 
-    /** As in force. */
+    /** Returns the group's effective settings, including defaults. */
     static GroupSettingsInfo info(ReplicatedState state, String name) {
         GroupSettings own = state.progress().settings(name);
         GroupSettingsInfo.Builder info = GroupSettingsInfo.newBuilder()

@@ -22,10 +22,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** The admin listeners of the other replicas, for changes that only the leader can make. */
+/** A client for the admin ports of the other replicas, used mainly to forward requests to the leader. */
 final class LeaderAdmin implements AutoCloseable {
 
-    /** Marks a call that was passed on once; it is never passed on again. */
+    /** Marks a forwarded request, which is never forwarded a second time. */
     static final Metadata.Key<String> FORWARDED = Metadata.Key.of("argosy-forwarded", Metadata.ASCII_STRING_MARSHALLER);
 
     private static final int ANSWER_BYTES_MAX = 16 << 20;
@@ -42,12 +42,15 @@ final class LeaderAdmin implements AutoCloseable {
         mark.put(FORWARDED, "true");
     }
 
-    /** @return fails with a StatusRuntimeException if the replica cannot be asked */
+    /**
+     * Sends a request to another replica. The future fails with a {@link StatusRuntimeException} if the replica is
+     * unreachable.
+     */
     <Q, A> CompletableFuture<A> ask(ReplicaId replica, MethodDescriptor<Q, A> method, Q request) {
         return ask(replica, method, request, mark, TIMEOUT);
     }
 
-    /** Asks on behalf of the operator; as {@link #ask}. */
+    /** Forwards a request to the leader on behalf of the operator. Fails as {@link #ask} does. */
     <Q, A> CompletableFuture<A> passOn(
             ReplicaId leader, Operator operator, MethodDescriptor<Q, A> method, Q request, Duration timeout) {
         Metadata headers = Callers.passedOnBy(operator);
@@ -66,7 +69,7 @@ final class LeaderAdmin implements AutoCloseable {
         return ask(channel, method, request, headers, timeout);
     }
 
-    /** Asks a replica that is not a member yet. */
+    /** Sends a request to a replica that is not a member yet, over a temporary channel. */
     <Q, A> CompletableFuture<A> askAt(HostPort address, MethodDescriptor<Q, A> method, Q request) {
         ManagedChannel channel = connect(address);
         return ask(channel, method, request, mark, TIMEOUT).whenComplete((answer, failure) -> channel.shutdownNow());

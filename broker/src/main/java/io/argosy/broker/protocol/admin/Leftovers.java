@@ -19,7 +19,9 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
-/** One look at what would be lost if the broker group left the cluster, as applied here. */
+/**
+ * Scans this replica's applied state for the data that would be lost if the broker group were removed from the cluster.
+ */
 final class Leftovers {
     private final ReplicatedState state;
     private final Map<String, GroupReading> readings;
@@ -31,8 +33,10 @@ final class Leftovers {
     }
 
     /**
-     * @param readings of the consumer groups that have living consumers
-     * @param looksMax at messages that wait
+     * Runs one scan.
+     *
+     * @param readings the subscriptions of the consumer groups that have live consumers
+     * @param looksMax the maximum number of pending messages to inspect
      */
     static DescribeLeftResponse.Builder of(
             ReplicatedState state, Map<String, GroupReading> readings, String brokerGroup, int looksMax) {
@@ -52,7 +56,7 @@ final class Leftovers {
     }
 
     private void topics() {
-        // By topic and consumer group: the messages that it needs no more.
+        // The number of consumed messages, by topic ID and consumer group.
         Map<Integer, SortedMap<String, Long>> done = new HashMap<>();
         Map<Integer, long[]> stored = new HashMap<>();
         List<TopicView> topics = state.topics().all();
@@ -94,7 +98,7 @@ final class Leftovers {
                         .setMessages(Arrays.stream(stored(topic)).sum())));
     }
 
-    /** Messages that can be read, by queue. */
+    /** Returns the number of retained messages in each queue of the topic. */
     private long[] stored(TopicView topic) {
         return IntStream.range(0, topic.queueCount())
                 .mapToLong(queueId -> {
@@ -104,7 +108,11 @@ final class Leftovers {
                 .toArray();
     }
 
-    /** @param done by consumer group; a queue that it has never read counts as unread */
+    /**
+     * Adds the topic's unread messages to the result.
+     *
+     * @param done the consumed messages per consumer group; a queue that a group never read counts as unread
+     */
     private void topic(TopicView topic, long messages, SortedMap<String, Long> done) {
         String name = topic.name();
         if (ResourceNames.isDeadLetters(name)) {
@@ -131,7 +139,10 @@ final class Leftovers {
         }
     }
 
-    /** Those of deleted topics stay in the state until their time, and do not count. */
+    /**
+     * Counts delayed messages and open transactions. Those of deleted topics stay in the state until they are due, and
+     * are ignored.
+     */
     private void waiting(int looksMax) {
         long all = state.waiting().totals().messages();
         if (all == 0) {
@@ -151,14 +162,14 @@ final class Leftovers {
             }
             return ++looks[0] < looksMax;
         };
-        // In this order: a message that gets a row of its own meanwhile is not missed.
+        // This scan order cannot miss a message that is moved from the log to its own row concurrently.
         state.waiting().scanInLogBackwards(count);
         if (looks[0] < looksMax) {
             state.waiting().scanOwnRows(0, Long.MAX_VALUE, true, count);
         }
         boolean more = looks[0] == looksMax;
         add(transactions.setMore(more), transactions.getCount());
-        // What was not looked at is taken for delayed messages, of which there are most.
+        // Messages that were not inspected count as delayed messages, the more common kind.
         add(delayed.setMore(more), more ? all - transactions.getCount() : delayed.getCount());
     }
 }

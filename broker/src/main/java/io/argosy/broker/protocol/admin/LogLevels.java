@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** Levels of the log that an operator sets for a while. Only for programs that log with logback. */
+/** Changes log levels temporarily at an operator's request. Requires Logback. */
 final class LogLevels {
 
     private static final org.slf4j.Logger log = LoggerFactory.getLogger(LogLevels.class);
@@ -23,22 +23,29 @@ final class LogLevels {
     private static final List<String> LEVELS = List.of("error", "warn", "info", "debug", "trace");
     private static final Duration TIME_MAX = Duration.ofDays(1);
 
-    /** Libraries are left alone: they would write down what clients send, with their keys. */
+    /**
+     * The root of Argosy's loggers. Library loggers are excluded, because they would log client requests including
+     * credentials.
+     */
     private static final String ALL = "io.argosy";
 
     private static final String PACKAGE = "io\\.argosy(\\.[a-z]\\w*){1,3}";
 
-    /** @param before null if it was that of the logger above */
+    /**
+     * An active override of a logger's level.
+     *
+     * @param before the level to restore, or null if the logger inherited its level
+     */
     private record Change(@Nullable Level before, long number) {}
 
     private final LoggerContext loggers;
     private final Timers timers;
 
-    // Guarded by this: calls and timers have threads of their own.
+    // Guarded by this, because requests and timers run on different threads.
     private final Map<String, Change> changes = new HashMap<>();
     private long count;
 
-    /** Of this process. */
+    /** Creates an instance for the loggers of this process. */
     LogLevels(Timers timers) {
         this((LoggerContext) LoggerFactory.getILoggerFactory(), timers);
     }
@@ -49,8 +56,10 @@ final class LogLevels {
     }
 
     /**
-     * @param part a folder of the broker, or a module; empty for all
-     * @return why it was not set
+     * Sets a log level for the given duration.
+     *
+     * @param part a broker package or a module; empty for all of Argosy
+     * @return the reason why the request is invalid, or empty on success
      */
     synchronized Optional<String> set(String level, String part, Duration time) {
         if (!LEVELS.contains(level)) {
@@ -86,13 +95,15 @@ final class LogLevels {
         }
     }
 
-    /** Also one that has no logger yet: a follower has not loaded what only a leader runs. */
+    /**
+     * Returns whether the package exists, even if it has no logger yet: a follower has not loaded the leader's classes.
+     */
     private static boolean isPackage(String name) {
         return name.matches(PACKAGE)
                 && LogLevels.class.getResource("/" + name.replace('.', '/') + "/package-info.class") != null;
     }
 
-    /** Packages with loggers, those of the broker without its name. */
+    /** Returns the packages that have loggers, without the prefix {@code io.argosy} or {@code io.argosy.broker}. */
     private SortedSet<String> parts() {
         SortedSet<String> parts = new TreeSet<>();
         loggers.getLoggerList().stream()

@@ -39,7 +39,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Searches in the messages of this replica. */
+/** Handles the admin requests that search this replica's messages or show the history of one message. */
 final class MessageCommands {
 
     private static final Logger log = LoggerFactory.getLogger(MessageCommands.class);
@@ -50,11 +50,11 @@ final class MessageCommands {
     /** Topic IDs start at 1. */
     private static final int NO_TOPIC = 0;
 
-    /** So that other commands have threads left. */
+    /** Limits concurrent searches, so that threads remain free for other admin requests. */
     private static final class Room {
         private final Semaphore searches;
 
-        /** One more may wait for that: most searches are short. */
+        /** Lets one more search wait for a permit, because most searches are short. */
         private final Semaphore waiting = new Semaphore(1);
 
         Room(int searches) {
@@ -85,14 +85,18 @@ final class MessageCommands {
 
     private final Room forSecret = new Room(2);
 
-    /** One more than a user has threads. */
+    /** Allows one more search than a single user has threads, so that one user cannot take all permits. */
     private final Room forUsers = new Room(3);
 
     private final Topics topics;
     private final AdminParts.Messages messages;
     private final Noticed noticed;
 
-    /** @param noticed hears who reads which topic */
+    /**
+     * Creates the handler.
+     *
+     * @param noticed records in the audit log which caller reads which topic
+     */
     MessageCommands(Topics topics, AdminParts.Messages messages, Noticed noticed) {
         this.noticed = noticed;
         this.topics = topics;
@@ -127,12 +131,18 @@ final class MessageCommands {
         });
     }
 
-    /** It needs no right: it looks only where the caller may search by key. */
+    /**
+     * Returns whether the request searches all topics by key. Such a search needs no permission, because it covers only
+     * topics that the caller may read.
+     */
     static boolean isInAllTopics(FindMessagesRequest request) {
         return request.getTopic().isEmpty() && !request.getKey().isEmpty();
     }
 
-    /** Others are left out before the search, so that neither limit nor pages tell of them. */
+    /**
+     * Returns the topics that the caller may read. Other topics are excluded before the search, so that limits and
+     * paging reveal nothing about them.
+     */
     private Set<Integer> readableTopics() {
         ContentRights rights = new ContentRights(Operator.current(), topics);
         return topics.all().stream()
@@ -141,12 +151,18 @@ final class MessageCommands {
                 .collect(Collectors.toSet());
     }
 
-    /** How much was read would tell a user whether some topic has a message with this id or key. */
+    /**
+     * Returns whether a user is searching by ID or key. The number of bytes read would then reveal whether some topic
+     * has such a message.
+     */
     private static boolean isGuess(String idOrKey) {
         return Operator.current().isUser() && !idOrKey.isEmpty();
     }
 
-    /** None beside an id: whether it finds the message would tell what is in it. */
+    /**
+     * Returns the request's filter. A search by ID ignores the filter, because a match would reveal the message's
+     * content.
+     */
     private static Filter filter(FindMessagesRequest request) {
         if (!request.getMessageId().isEmpty()) {
             return Filter.ofTags("");
@@ -167,7 +183,10 @@ final class MessageCommands {
         });
     }
 
-    /** Those that the caller may know of: others are none, or ids would tell it the topics of others. */
+    /**
+     * Adds the messages that the caller may see. Others are omitted, so that a search by ID cannot reveal other users'
+     * topics.
+     */
     private void add(List<Found> found, FindMessagesResponse.Builder response) {
         if (found.isEmpty()) {
             return;
@@ -186,7 +205,10 @@ final class MessageCommands {
         read.forEach(topic -> noticed.read(operator.told(), topic));
     }
 
-    /** A message belongs to the topic that it was sent to. */
+    /**
+     * Adds the visible part of a message's history to the response. The permissions of the topic that the message was
+     * first sent to apply.
+     */
     private void tell(Life life, ExplainMessageResponse.Builder response) {
         Optional<Life.Place> origin = Stream.concat(
                         life.events().stream().map(Life.Event::place),
@@ -199,7 +221,7 @@ final class MessageCommands {
         ContentRights rights = new ContentRights(operator, topics);
         int topicId = origin.map(Life.Place::topicId).orElse(NO_TOPIC);
         if (!rights.sees(topicId)) {
-            return; // As if there was none.
+            return; // Respond as if the message did not exist.
         }
         Optional<Right> lacks = rights.toRead(topicId);
         lacks.ifPresent(right -> response.setLacks(right.toString()));
@@ -236,7 +258,7 @@ final class MessageCommands {
             answers.onError(notNow("this replica is copying its log from another replica: try again in a moment"));
             return;
         } catch (StatusRuntimeException e) {
-            answers.onError(e); // The caller lacks a right.
+            answers.onError(e); // The caller lacks a permission.
             return;
         } finally {
             room.leave();
@@ -244,7 +266,7 @@ final class MessageCommands {
         AdminAnswers.answer(answers, response.get());
     }
 
-    /** Unlike a refusal, this makes callers ask another replica, and then again. */
+    /** Returns a retryable error, which makes the caller try another replica and then retry. */
     private static StatusRuntimeException notNow(String why) {
         return Status.RESOURCE_EXHAUSTED.withDescription(why).asRuntimeException();
     }

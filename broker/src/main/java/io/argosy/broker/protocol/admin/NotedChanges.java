@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets operators change something only once it is noted who does, and notes how it ended. The replica that takes a call
- * notes it, wherever the leader is; one that is passed on is noted already.
+ * A gRPC interceptor that records an audit event before an admin change is executed, and the outcome afterwards. The
+ * replica that first receives a request records it, so forwarded requests are not recorded again.
  */
 final class NotedChanges implements ServerInterceptor {
 
@@ -35,7 +35,11 @@ final class NotedChanges implements ServerInterceptor {
     private final ChangeWords words;
     private final ServerInterceptor threads;
 
-    /** @param threads where commands run, and where it is found out what they change */
+    /**
+     * Creates the interceptor.
+     *
+     * @param threads runs both the commands and the work of describing them for the audit log
+     */
     NotedChanges(Changes changes, OperatorCalls calls, ChangeWords words, ServerInterceptor threads) {
         this.changes = changes;
         this.calls = calls;
@@ -52,7 +56,7 @@ final class NotedChanges implements ServerInterceptor {
                 || !changes.areNoted()) {
             return threads.interceptCall(call, headers, next);
         }
-        // On the threads of commands to note it, then on them again to do it.
+        // Switch to the command threads twice: to record the audit event, and then to execute the command.
         return threads.interceptCall(call, headers, (taken, same) -> noted(operator, taken, same, next));
     }
 
@@ -71,7 +75,7 @@ final class NotedChanges implements ServerInterceptor {
             @Override
             public void onHalfClose() {
                 Optional<ChangeWords.Words> what = request == null
-                        ? Optional.empty() // The handler refuses it.
+                        ? Optional.empty() // The handler rejects a call without a request.
                         : words.of(calls.row(call.getMethodDescriptor()).note(), request);
                 if (what.isEmpty()) {
                     super.onHalfClose();
@@ -115,17 +119,17 @@ final class NotedChanges implements ServerInterceptor {
                 .build();
     }
 
-    /** In the words of the method, so that its caller tries again if that helps. */
+    /** Returns the error in the RPC's own response message, so that the caller can retry where appropriate. */
     private static <A> void refuse(ServerCall<?, A> call, NoteChangeResponse why) {
         call.sendHeaders(new Metadata());
         call.sendMessage(AdminAnswers.of(call.getMethodDescriptor(), why.getStatus()));
         call.close(Status.OK, new Metadata());
     }
 
-    /** A change that has a note. */
+    /** A change that is being executed and has an audit event. */
     private record Running(String caller, ChangeWords.Words what) {}
 
-    /** Notes what the caller is told. */
+    /** Records the response status as the outcome of the audit event. */
     private final class Told<Q, A> extends SimpleForwardingServerCall<Q, A> {
         private volatile Optional<Running> running = Optional.empty();
         private volatile long number;

@@ -12,24 +12,27 @@ import io.grpc.Context;
 import java.util.Optional;
 
 /**
- * Who makes an operator's call: a user with rights, or a caller that has proved the cluster secret and may do
+ * The caller of an admin request: either a user with permissions, or a holder of the cluster secret, who may do
  * everything.
  *
- * @param user empty with the cluster secret
- * @param principal what a caller with the cluster secret calls itself
- * @param address host:port that its connection comes from
- * @param isPrivate whether the call is encrypted, or comes from the same machine
- * @param isPassedOn another replica has taken the call, and brought it here
+ * @param user the user name; empty for a holder of the cluster secret
+ * @param principal the name that a holder of the cluster secret declared for itself
+ * @param address the remote address of the connection, as host:port
+ * @param isPrivate whether the connection is encrypted or comes from the same machine
+ * @param isPassedOn whether another replica forwarded the request
  */
 record Operator(
         String user, String principal, String address, boolean isPrivate, boolean isPassedOn, AccessTable rights) {
 
-    /** Of a refusal: the longest legal name has room. */
+    /** The maximum length of a permission in an error message. The longest valid resource name fits. */
     private static final int RIGHT_CHARS_MAX = 200;
 
     private static final Context.Key<Operator> CURRENT = Context.key("argosy-operator");
 
-    /** Of the call that this thread serves. Callbacks have other threads: ask before. */
+    /**
+     * Returns the caller of the request that this thread is handling. Callbacks run on other threads, so call this
+     * beforehand.
+     */
     static Operator current() {
         Operator operator = CURRENT.get();
         if (operator == null) {
@@ -55,9 +58,9 @@ record Operator(
         return lacks(action, resource, name).isEmpty();
     }
 
-    /** The right that it would need. */
+    /** Returns the permission that the caller lacks for the action, or empty if the action is allowed. */
     Optional<Right> lacks(Action action, Resource resource, String name) {
-        // Which dead letters have gone back is remembered by a group of its own, which belongs to the other one.
+        // Redrive progress is stored in an internal consumer group, which shares the permissions of the original group.
         String owner = resource == Resource.GROUP && name.startsWith(ResourceNames.REDRIVE_PREFIX)
                 ? name.substring(ResourceNames.REDRIVE_PREFIX.length())
                 : name;
@@ -65,17 +68,17 @@ record Operator(
         return !isUser() || rights.allows(user, wanted) ? Optional.empty() : Optional.of(wanted);
     }
 
-    /** What lists may tell of. */
+    /** Returns whether listings may show the topic to this caller. */
     boolean seesTopic(String name) {
         return may(Action.DESCRIBE, Resource.TOPIC, name);
     }
 
-    /** What lists may tell of. */
+    /** Returns whether listings may show the consumer group to this caller. */
     boolean seesGroup(String name) {
         return may(Action.DESCRIBE, Resource.GROUP, name);
     }
 
-    /** For a user that lacks the right. */
+    /** Returns the error message for a user who lacks the permission. */
     String refusal(Right lacks) {
         String shown = shown(lacks);
         int space = shown.indexOf(' ') + 1;
@@ -89,7 +92,7 @@ record Operator(
         return right.length() > RIGHT_CHARS_MAX ? right.substring(0, RIGHT_CHARS_MAX) + "..." : right;
     }
 
-    /** What the right is to, such as {@code topic:orders}. */
+    /** Returns the resource of the permission, such as {@code topic:orders}. */
     static String resource(Right lacks) {
         String shown = shown(lacks);
         return shown.substring(shown.indexOf(' ') + 1);

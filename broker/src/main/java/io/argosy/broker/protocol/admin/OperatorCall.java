@@ -22,7 +22,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * An operator's call that waits for its answer: from this replica, or from the leader, which gets the request as it is.
+ * An admin request in progress. Either this replica responds, or it forwards the unchanged request to the leader and
+ * relays the response.
  */
 final class OperatorCall<A> {
 
@@ -50,7 +51,7 @@ final class OperatorCall<A> {
         AdminAnswers.answer(answers, answer);
     }
 
-    /** Answers with a status and nothing else. */
+    /** Responds with only a status. */
     void end(AdminStatus status) {
         answer(AdminAnswers.of(method, status));
     }
@@ -63,14 +64,14 @@ final class OperatorCall<A> {
         end(AdminAnswers.noLeader(parts.groupName()));
     }
 
-    /** Refuses the call if the group is not that far yet; false if it is. */
+    /** Rejects the request and returns true if the broker group's feature level does not include the feature. */
     boolean lacks(Feature feature) {
         Optional<String> lacks = parts.state().features().lacks(feature);
         lacks.ifPresent(why -> refuse(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, why));
         return lacks.isPresent();
     }
 
-    /** Rejects the call if it would create a topic or consumer group beyond the user's quota; false if it fits. */
+    /** Rejects the request and returns true if creating the topic or consumer group would exceed the user's quota. */
     boolean exceedsQuota(Resource resource, String name) {
         Optional<BrokerError> overQuota =
                 parts.leading().uses().reserve(() -> new Identity(operator.user(), ""), resource, name);
@@ -79,9 +80,9 @@ final class OperatorCall<A> {
     }
 
     /**
-     * The time of a change of settings; 0 while the log can hold none.
+     * Returns the timestamp for a settings change, or 0 if the feature level cannot store one.
      *
-     * @param said by the caller; that of a clock which is more than a day ahead would win over later changes
+     * @param said the caller's timestamp; ignored if more than a day ahead, because it would override later changes
      */
     long changeTime(long said, long nowMillis) {
         if (!parts.state().features().isOn(Feature.SPREAD)) {
@@ -90,17 +91,17 @@ final class OperatorCall<A> {
         return said <= 0 || said > nowMillis + Duration.ofDays(1).toMillis() ? nowMillis : said;
     }
 
-    /** Whether what this call destroys can be taken back: all replicas must know how. */
+    /** Returns whether destructive changes can be undone, which requires support by all replicas. */
     boolean canBeUndone() {
         return parts.state().features().isOn(Feature.UNDO);
     }
 
-    /** Until when what is deleted now can come back; 0 for never. */
+    /** Returns the time until which a resource that is deleted now can be restored, or 0 for a permanent deletion. */
     long deletedUntil(boolean forGood, long nowMillis) {
         return forGood || !canBeUndone() ? 0 : nowMillis + Undo.DELETION.toMillis();
     }
 
-    /** Runs the action if this replica leads. Else the leader answers. */
+    /** Runs the action if this replica is the leader, and otherwise forwards the request to the leader. */
     void lead(Runnable action) {
         RaftStatus status = parts.node().status();
         if (status.leading()) {
@@ -110,10 +111,7 @@ final class OperatorCall<A> {
         }
     }
 
-    /**
-     * For what is worth little if it takes long: as {@link #lead(Runnable)}, with another answer if the leader has none
-     * soon.
-     */
+    /** Works like {@link #lead(Runnable)}, but responds with {@code other} if the leader does not respond quickly. */
     void leadOr(A other, Runnable action) {
         RaftStatus status = parts.node().status();
         if (status.leading()) {
@@ -123,7 +121,10 @@ final class OperatorCall<A> {
         }
     }
 
-    /** Lets the leader answer, unless another replica has passed the call on already. On any thread. */
+    /**
+     * Forwards the request to the leader, or rejects it if it was already forwarded or no leader is known. Callable
+     * from any thread.
+     */
     void askLeader(Optional<ReplicaId> leader) {
         askLeader(leader, LeaderAdmin.TIMEOUT, this::end);
     }
@@ -164,10 +165,10 @@ final class OperatorCall<A> {
     }
 
     /**
-     * Proposes here if this replica leads. Else the leader answers.
+     * Proposes the command if this replica is the leader, and otherwise forwards the request to the leader.
      *
-     * @param type of what this kind of command leads to
-     * @param applied from that to the answer; on the applier thread
+     * @param type the class of the command's result
+     * @param applied converts the result to the response; runs on the applier thread
      */
     <R> void change(Command command, Class<R> type, Function<R, A> applied) {
         parts.leading().proposals().propose(command, type, outcome -> {

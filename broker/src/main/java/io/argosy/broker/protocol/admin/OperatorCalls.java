@@ -40,12 +40,12 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The calls of operators, a row for each: who may make it, how it is noted, and what answers it. The service cannot be
- * built while a method has no row.
+ * The table of admin RPCs. Each row defines an RPC's required permissions, audit rule and handler. Building the service
+ * fails if an RPC has no row.
  */
 final class OperatorCalls {
 
-    /** What a user needs for a call, and how a note of it reads. */
+    /** The access requirement and audit rule of one RPC. */
     record Row<Q>(Needs<Q> needs, Note<Q> note) {}
 
     private final Map<String, Row<?>> rows = new HashMap<>();
@@ -99,7 +99,7 @@ final class OperatorCalls {
         row(AdminGrpc.getListTopicsMethod(), Needs.nothing(), Note.none(), topics::listTopics);
 
         DeletedCommands deleted = new DeletedCommands(parts, clock);
-        // Another replica may not have heard yet of a deletion that was just answered.
+        // Runs on the leader, because a follower may not have applied a deletion that was just acknowledged.
         row(AdminGrpc.getListDeletedMethod(), Needs.nothing(), Note.none(), atLeader(deleted::list));
         row(
                 AdminGrpc.getUndeleteTopicMethod(),
@@ -110,7 +110,7 @@ final class OperatorCalls {
                         withinQuota(Resource.TOPIC, OperatorCalls::restoredName, deleted::undeleteTopic)));
         row(
                 AdminGrpc.getUndeleteGroupMethod(),
-                // What its consumers said of their failures comes with it.
+                // The restored group includes its consumers' failure reasons.
                 toUndelete(Resource.GROUP, Action.SUBSCRIBE),
                 Note.ofGroup("undelete group", UndeleteRequest::getDryRun),
                 atLeader(
@@ -154,7 +154,7 @@ final class OperatorCalls {
         row(AdminGrpc.getListGroupsMethod(), Needs.nothing(), Note.none(), groups::listGroups);
         row(
                 AdminGrpc.getSeekGroupMethod(),
-                // The answer tells where the topic begins and ends.
+                // The response reveals the topic's start and end offsets.
                 Needs.rights(request -> List.of(
                         group(request.getDryRun() ? Action.DESCRIBE : Action.MANAGE, request.getGroup()),
                         topic(Action.DESCRIBE, request.getTopic()))),
@@ -169,7 +169,7 @@ final class OperatorCalls {
         MessageCommands messages = new MessageCommands(parts.state().topics(), parts.messages(), changes.noticed());
         row(
                 AdminGrpc.getFindMessagesMethod(),
-                // A condition tells what is in a message, too.
+                // A search condition also reveals message content, so it needs the subscribe permission.
                 Needs.rights(request -> !request.getMessageId().isEmpty() || MessageCommands.isInAllTopics(request)
                         ? List.of()
                         : conditional(
@@ -209,7 +209,8 @@ final class OperatorCalls {
                 letters::redriveToGroup);
         row(
                 AdminGrpc.getBuryMessageMethod(),
-                // The dead letter holds the whole message, and who reads the group's dead letters reads that.
+                // The dead-letter message contains the whole message, which all readers of the group's dead-letter
+                // queue can see.
                 Needs.rights(request ->
                         List.of(group(Action.MANAGE, request.getGroup()), topic(Action.SUBSCRIBE, request.getTopic()))),
                 Note.ofGroup("make a dead letter"),
@@ -283,7 +284,7 @@ final class OperatorCalls {
                 Needs.superuser(),
                 Note.of("change stage of broker group"),
                 atLeader(Feature.LEAVING, stages::change));
-        // Names all topics and consumer groups.
+        // Requires a superuser, because the response names all topics and consumer groups.
         row(AdminGrpc.getDescribeLeftMethod(), Needs.superuser(), Note.none(), atLeader(stages::describeLeft));
 
         SettingsCommands settings = new SettingsCommands(parts, clock);
@@ -299,17 +300,17 @@ final class OperatorCalls {
                 Needs.superuser(),
                 Note.ifItCan("forget missing rights", request -> !request.getForget()),
                 settings::missing);
-        // Encrypts, and keeps nothing.
+        // Not audited, because it only encrypts and stores nothing.
         row(
                 AdminGrpc.getSealSecretMethod(),
                 Needs.superuser(),
                 Note.none(),
                 (request, call) -> call.answer(secrets.seal(request, Operator.current())));
-        // About the user itself.
+        // Needs no permission, because it describes only the caller.
         row(AdminGrpc.getDescribeCallerMethod(), Needs.nothing(), Note.none(), settings::describeCaller);
 
         row(AdminGrpc.getListChangesMethod(), Needs.superuser(), Note.none(), changes::list);
-        // Between servers.
+        // RPCs between servers.
         row(
                 AdminGrpc.getListChangedSettingsMethod(),
                 Needs.clusterSecret(),
@@ -335,13 +336,17 @@ final class OperatorCalls {
         return service.build();
     }
 
-    @SuppressWarnings("unchecked") // Put in by its method.
+    @SuppressWarnings("unchecked") // Each row is stored under the RPC that has its request type.
     <Q> Row<Q> row(MethodDescriptor<Q, ?> method) {
         return (Row<Q>)
                 Optional.ofNullable(rows.get(method.getFullMethodName())).orElseThrow();
     }
 
-    /** @param created returns the names of the topics or consumer groups that a request may create */
+    /**
+     * Wraps a handler so that it runs only if the request stays within the user's quota.
+     *
+     * @param created returns the names of the topics or consumer groups that a request may create
+     */
     private static <Q, A> BiConsumer<Q, OperatorCall<A>> withinQuota(
             Resource resource, Function<Q, List<String>> created, BiConsumer<Q, OperatorCall<A>> answers) {
         return (request, call) -> {
@@ -355,12 +360,12 @@ final class OperatorCalls {
         return List.of(DeletedCommands.newName(request));
     }
 
-    /** For what only the leader knows, or can do. */
+    /** Wraps a handler so that it runs on the leader. */
     private static <Q, A> BiConsumer<Q, OperatorCall<A>> atLeader(BiConsumer<Q, OperatorCall<A>> answers) {
         return (request, call) -> call.lead(() -> answers.accept(request, call));
     }
 
-    /** @param since refused before the group has it */
+    /** Wraps a handler so that it runs on the leader, and rejects requests until the feature is enabled. */
     private static <Q, A> BiConsumer<Q, OperatorCall<A>> atLeader(
             Feature since, BiConsumer<Q, OperatorCall<A>> answers) {
         return (request, call) -> {
@@ -384,9 +389,10 @@ final class OperatorCalls {
     }
 
     /**
-     * Rights hang on names. So another name is as much as reading all that the old one holds, and writing it there.
+     * Returns the permissions needed to restore a resource. Permissions apply to names, so restoring under another name
+     * counts as reading the old resource and writing the new one.
      *
-     * @param toWrite what writes to such a resource
+     * @param toWrite the action that writes to this kind of resource
      */
     private static Needs<UndeleteRequest> toUndelete(Resource resource, Action toWrite) {
         return Needs.rights(request -> {
@@ -427,8 +433,9 @@ final class OperatorCalls {
     }
 
     /**
-     * Nothing for a handle that is none of this broker group: its command refuses it. The leader may know a topic that
-     * this replica does not know yet, and asks for no right again.
+     * Returns the permissions needed for a recall handle or transaction ID. An invalid or foreign handle needs none,
+     * because the handler rejects it. An unknown topic needs the permission to manage the cluster, because the leader
+     * may know the topic and does not check permissions again.
      */
     private List<Right> ofHandle(String handle) {
         return RecallHandle.decode(handle)
@@ -442,7 +449,10 @@ final class OperatorCalls {
                 .orElse(List.of());
     }
 
-    /** Who may not know of the topic gets the answer for one that there is not, which comes first. */
+    /**
+     * Returns the permissions needed to manage the topic. A caller who may not see the topic gets the same error as for
+     * an unknown topic, so that permission is listed first.
+     */
     private static List<Right> toManage(String topic) {
         Right right = topic(Action.MANAGE, topic);
         return Operator.current().seesTopic(topic) ? List.of(right) : List.of(Right.MANAGE_CLUSTER, right);

@@ -13,12 +13,12 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Lets users make the calls that they have the rights to. Lists need no right and hold what the user may describe:
- * their commands ask {@link Operator} for each item.
+ * A gRPC interceptor that checks a user's permissions for an admin request. List requests need no permission: their
+ * handlers ask {@link Operator} about each item and return only those that the user may describe.
  */
 final class OperatorGate implements ServerInterceptor {
 
-    /** Of a request: what is larger comes with the cluster secret. */
+    /** The maximum size of a user's request, the same as on the admin port. */
     private static final int REQUEST_BYTES_MAX = AdminListener.REQUEST_BYTES_MAX;
 
     private enum Caller {
@@ -27,7 +27,9 @@ final class OperatorGate implements ServerInterceptor {
         WITH_CLUSTER_SECRET
     }
 
-    /** Who may make a call; users need rights, which may depend on the request. */
+    /**
+     * The access requirement of an RPC: the kind of caller, and the permissions that a user needs for a given request.
+     */
     record Needs<Q>(Caller caller, Function<Q, List<Right>> rights) {
 
         static <Q> Needs<Q> rights(Function<Q, List<Right>> rights) {
@@ -42,7 +44,7 @@ final class OperatorGate implements ServerInterceptor {
             return new Needs<>(Caller.SUPERUSER, request -> List.of());
         }
 
-        /** No user may. */
+        /** Requires the cluster secret, which excludes even superusers. */
         static <Q> Needs<Q> clusterSecret() {
             return new Needs<>(Caller.WITH_CLUSTER_SECRET, request -> List.of());
         }
@@ -108,7 +110,11 @@ final class OperatorGate implements ServerInterceptor {
                 .findFirst();
     }
 
-    /** @param resource that the caller lacks a right to, for the note of it */
+    /**
+     * Closes the call with a permission-denied error.
+     *
+     * @param resource the denied resource, for the audit event
+     */
     private static <Q, A> ServerCall.Listener<Q> refuse(ServerCall<Q, A> call, String resource, String why) {
         call.close(Status.PERMISSION_DENIED.withDescription(why), Callers.refusedAt(resource));
         return new ServerCall.Listener<>() {};

@@ -6,9 +6,9 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What callers may do again under the note that it has: a change that failed and is tried once more, and one that goes
- * on in steps. Else a command that asks until it succeeds would push all others out of the list. Whatever else the
- * caller changes in between ends that, so that the notes tell all that was done, in its order.
+ * Lets retries of a failed change, and the steps of a multi-step change, reuse one audit event. Otherwise a command
+ * that retries until it succeeds would evict all other events. Any other change by the same caller ends the reuse, so
+ * the audit log still shows all changes in order.
  */
 final class RecentChanges {
 
@@ -17,10 +17,10 @@ final class RecentChanges {
 
     private record Noted(String change, long number, long nanos) {}
 
-    /** The latest one of each caller. */
+    /** The latest reusable event of each caller. */
     private final Map<String, Noted> noted = new LinkedHashMap<>();
 
-    /** The caller begins with a change: the number of the note that it has already. */
+    /** Starts a change, and returns the number of an audit event that it can reuse, if there is one. */
     synchronized OptionalLong begin(String caller, String change, long nowNanos) {
         Noted latest = noted.remove(caller);
         return latest != null && latest.change.equals(change) && nowNanos - latest.nanos <= KEPT_NANOS
@@ -28,7 +28,7 @@ final class RecentChanges {
                 : OptionalLong.empty();
     }
 
-    /** The change is over, and may be made again under its note. */
+    /** Marks a finished change as repeatable under the same audit event. */
     synchronized void mayGoOn(String caller, String change, long number, long nowNanos) {
         noted.remove(caller);
         if (noted.size() == MAX) {

@@ -26,7 +26,10 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Messages that become dead letters by hand, and dead letters that go back to where they came from. */
+/**
+ * Handles the admin requests that list and redrive dead-letter messages, or move a message to the dead-letter queue
+ * manually.
+ */
 record RedriveCommands(AdminParts parts) {
 
     private static final Logger log = LoggerFactory.getLogger(RedriveCommands.class);
@@ -142,7 +145,7 @@ record RedriveCommands(AdminParts parts) {
         parts.leading().consuming().redrive(request.getGroup(), letters, options, answer);
     }
 
-    /** Empty if it was refused. */
+    /** Validates the group name and parses the filter. Rejects the request and returns empty if either is invalid. */
     private static Optional<Filter> filter(String group, String tags, String sql, OperatorCall<?> call) {
         Optional<String> problem = ResourceNames.groupProblem(group);
         if (problem.isEmpty()) {

@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What is asked of this replica itself. */
+/** Handles the admin requests that address this replica itself: describe, bootstrap and scrub. */
 final class ReplicaCommands {
 
     private static final Logger log = LoggerFactory.getLogger(ReplicaCommands.class);
@@ -131,7 +131,10 @@ final class ReplicaCommands {
         call.answer(response.build());
     }
 
-    /** What consumer groups have not read: deleted, or in the way of new messages. */
+    /**
+     * Adds the messages that were deleted unread, and the topics that reject sends because they are full of unread
+     * messages.
+     */
     private void addUnread(DescribeReplicaResponse.Builder response) {
         parts.leading().deletedUnread().losses().stream()
                 .limit(LOSSES_MAX)
@@ -172,7 +175,7 @@ final class ReplicaCommands {
                     .build());
             return;
         }
-        // Before it begins: the asker waits until more have finished than these.
+        // Read the status before starting: the caller waits until the number of finished scrubs exceeds this value.
         ScrubStatus now = parts.node().scrubbed();
         if (request.getBegin()) {
             log.info("scrub requested bytesPerSecond={}", request.getBytesPerSecond());

@@ -17,13 +17,13 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Consumer groups that go on elsewhere. */
+/** Handles the admin request that resets a consumer group's offsets or skips messages. */
 record SeekCommands(AdminParts parts) {
 
     private static final Logger log = LoggerFactory.getLogger(SeekCommands.class);
 
     void seek(SeekGroupRequest request, OperatorCall<SeekGroupResponse> call) {
-        // A group may have begun a moment ago.
+        // The group may have just started consuming, so wait for its pending writes.
         parts.leading().consuming().whenSettled(() -> seekSettled(request, call));
     }
 
@@ -68,7 +68,7 @@ record SeekCommands(AdminParts parts) {
         if (name.isPresent()) {
             return Optional.of(AdminAnswers.status(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, name.get()));
         }
-        // A dry run helps to plan the reset while the consumers still run.
+        // A dry run is allowed while consumers are running, so that the operator can plan the reset.
         Optional<String> ignored = topic.filter(any -> !request.getDryRun())
                 .flatMap(found -> parts.leading().offsetConsumers().seekProblem(request.getGroup(), found));
         if (ignored.isPresent()) {
@@ -116,7 +116,7 @@ record SeekCommands(AdminParts parts) {
         if (request.getAheadOnly()) {
             to = Math.max(from, to);
         }
-        // A group that never read the topic and begins at its end has nothing to read.
+        // A group that never read the topic and starts at the latest offset has no unread messages.
         boolean atEnd = progress.isEmpty()
                 && parts.state()
                         .progress()

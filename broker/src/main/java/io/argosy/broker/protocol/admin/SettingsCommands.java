@@ -22,10 +22,15 @@ import io.argosy.wire.access.SettingsRules;
 import java.time.InstantSource;
 import java.util.Optional;
 
-/** What the whole cluster shares: read at any replica, changed at the leader of its home. */
+/**
+ * Handles the admin requests for cluster settings, such as users and permissions. Any replica serves reads. The leader
+ * of the settings' home broker group executes changes.
+ */
 record SettingsCommands(AdminParts parts, InstantSource clock) {
 
-    /** Of an answer: more rights than that are granted in several steps. */
+    /**
+     * The maximum number of missing permissions in one response. An operator grants more than that in several rounds.
+     */
     private static final int MISSING_MAX = 1000;
 
     void describe(DescribeSettingsRequest request, OperatorCall<DescribeSettingsResponse> call) {
@@ -122,7 +127,7 @@ record SettingsCommands(AdminParts parts, InstantSource clock) {
         try {
             return Optional.of(ClusterSettings.parseFrom(settings.content()));
         } catch (InvalidProtocolBufferException e) {
-            return Optional.empty(); // Of a newer program; users were verified by those before.
+            return Optional.empty(); // Written by a newer version. Users were authenticated against the previous settings.
         }
     }
 

@@ -19,14 +19,21 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** What a change of users and rights is about, for people; secrets are named, not shown. */
+/**
+ * Describes a change of users and permissions as text for the audit log. It mentions changed secrets without showing
+ * them.
+ */
 final class SettingsDifference {
 
     private final List<String> changes = new ArrayList<>();
 
     private SettingsDifference() {}
 
-    /** @param before what this replica has; the leader of the home may have newer ones, and then refuses the change */
+    /**
+     * Returns the differences as comma-separated text.
+     *
+     * @param before this replica's settings; if the home group's leader has newer ones, it rejects the change
+     */
     static String text(Optional<ReplaceSettings> before, SettingsTable after) {
         try {
             ClusterSettings from = before.isPresent()

@@ -6,10 +6,10 @@ import io.argosy.proto.v1.ListChangedSettingsRequest;
 import io.argosy.proto.v1.ListChangedSettingsResponse;
 import java.security.SecureRandom;
 
-/** Tells other broker groups the settings of topics and consumer groups. */
+/** Serves the settings of topics and consumer groups to other broker groups, which copy the newer ones. */
 final class SettingsForOthers {
     private final AdminParts parts;
-    /** Revisions of two processes must not look alike. */
+    /** A random offset added to revisions, so that revisions from different processes do not collide. */
     private final long process = new SecureRandom().nextLong();
 
     SettingsForOthers(AdminParts parts) {

@@ -14,13 +14,13 @@ import io.argosy.proto.v1.Left;
 import io.argosy.server.session.ClientKind;
 import java.time.InstantSource;
 
-/** A broker group that leaves the cluster; at its leader. */
+/** Handles the admin requests that drain, undrain and remove a broker group. They run on the group's leader. */
 final class StageCommands {
     private final AdminParts parts;
     private final InstantSource clock;
     private final GroupStage stage;
 
-    /** The last entry whose effects can be seen; 0 before the first one. */
+    /** The index of the last applied entry, or 0 before the first. */
     private volatile long appliedIndex;
 
     StageCommands(AdminParts parts, InstantSource clock) {
@@ -72,7 +72,7 @@ final class StageCommands {
     }
 
     private void remove(OperatorCall<ChangeStageResponse> call) {
-        // First: what is looked at is then at least as new.
+        // Read the index first, so that the state checked below is at least as new.
         long emptyAtIndex = appliedIndex;
         if (left().getLeftCount() > 0) {
             call.end(refusal("is not drained yet: run 'argosy broker-group list' to see what remains"));

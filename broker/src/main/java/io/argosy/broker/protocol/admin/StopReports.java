@@ -15,17 +15,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The last messages of replicas: one that stops itself on purpose tells the others why, because it cannot be asked any
- * more. They tell operators. Thread-safe.
+ * Exchanges stop reasons between replicas. A replica that stops itself sends its reason to the others, which show it to
+ * operators. Thread-safe.
  */
 public final class StopReports {
 
     private static final Logger log = LoggerFactory.getLogger(StopReports.class);
 
-    /** The process must end, even if no other replica answers. */
+    /** How long to wait for the other replicas. The process must exit even if none responds. */
     private static final long PATIENCE_MILLIS = 500;
 
-    /** So long a replica that has said goodbye may still seem to answer. */
+    /** How long a replica may still appear responsive after it has reported its stop. */
     private static final long LAST_BREATH_MILLIS = 5_000;
 
     private final InstantSource clock;
@@ -40,13 +40,14 @@ public final class StopReports {
         this.clock = clock;
     }
 
-    /** @param tellAll tells all other replicas; done when all have answered */
+    /** Sets the function that sends a report to all other replicas and completes when all have responded. */
     void through(Function<StoppedReplica, Future<?>> tellAll) {
         others = tellAll;
     }
 
     /**
-     * Tells the others, as far as they answer within a moment. Never throws: the caller is about to end the process.
+     * Sends the stop reason to the other replicas and waits briefly. Never throws, because the caller is about to exit
+     * the process.
      */
     public void say(int replicaId, int exitCode, String reason) {
         try {
@@ -73,9 +74,9 @@ public final class StopReports {
     }
 
     /**
-     * What was said last by each that has not come back.
+     * Returns the latest report of each replica that has not restarted since.
      *
-     * @param answers whether the replica with the id answers this one now
+     * @param answers tests whether the replica with the given ID is currently responsive
      */
     List<StoppedReplica> known(IntPredicate answers) {
         long nowMillis = clock.millis();

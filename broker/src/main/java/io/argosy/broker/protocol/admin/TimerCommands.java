@@ -21,15 +21,18 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
-/** Messages that wait for their time. */
+/** Handles the admin requests that list, count and recall delayed messages. */
 record TimerCommands(AdminParts parts, InstantSource clock) {
 
     private static final int BUCKETS_MAX = 10_000;
 
-    /** For one list. A second or so, if they are in no cache. */
+    /** The maximum number of message lookups per request. They take about a second with a cold cache. */
     static final int LOOKS_MAX = 100_000;
 
-    /** The next ones, as applied here; the leader tells them while this replica lacks older messages. */
+    /**
+     * Lists the delayed messages that are due next. Forwards the request to the leader while this replica is still
+     * backfilling its log.
+     */
     void list(ListTimersRequest request, OperatorCall<ListTimersResponse> call) {
         if (parts.node().status().hollow()) {
             call.lead(() -> listHere(request, call));
@@ -98,7 +101,7 @@ record TimerCommands(AdminParts parts, InstantSource clock) {
     void count(CountTimersRequest request, OperatorCall<CountTimersResponse> call) {
         long spanMillis = Math.max(1, request.getSpanMillis());
         int buckets = Math.max(1, Math.min(request.getBuckets(), BUCKETS_MAX));
-        long fromMillis = clock.millis() / spanMillis * spanMillis; // Hours are full hours.
+        long fromMillis = clock.millis() / spanMillis * spanMillis; // Align buckets, such as to whole hours.
         long[] counts = new long[buckets];
         WaitingCounts waiting = new WaitingCounts(parts.state().waiting(), LOOKS_MAX);
         WaitingCounts.Accuracy accuracy = waiting.perSpan(fromMillis, spanMillis, buckets, span -> counts[span]++);

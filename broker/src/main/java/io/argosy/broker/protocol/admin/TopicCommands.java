@@ -42,13 +42,19 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
 
-/** Topics. */
+/** Handles the admin requests that create, spread, alter, delete, list and describe topics. */
 final class TopicCommands {
 
-    /** Each is a look into the store; producers use all queues, and so these say enough. */
+    /**
+     * The number of queues sampled for a topic's newest message. Each costs a store lookup, and producers use all
+     * queues, so a sample suffices.
+     */
     private static final int QUEUES_LOOKED_AT_MAX = 256;
 
-    /** Readers times queues of a topic that is spread: one entry writes a row for each. */
+    /**
+     * The limit on consumer groups times queues when a topic is spread, because one log entry writes a row for each
+     * pair.
+     */
     private static final int READ_QUEUES_MAX = 200_000;
 
     private static final int SPREAD_BYTES_MAX = 1 << 20;
@@ -216,7 +222,7 @@ final class TopicCommands {
                 outcome -> altered(outcome, now, tooOld));
     }
 
-    /** How many messages of the topic were. */
+    /** Counts the topic's messages that were stored before the given time. */
     private long storedBefore(String name, long millis) {
         QueueIndex queues = parts.state().queues();
         return parts.state().topics().topic(name).stream()

@@ -8,7 +8,7 @@ import io.argosy.broker.state.command.WhenFull;
 import io.argosy.proto.v1.TopicReader;
 import java.util.Optional;
 
-/** Settings of topics, as requests and answers name them. Empty where a request does not say them. */
+/** Converts topic settings to and from their admin protocol types. An unspecified protocol value converts to empty. */
 final class TopicWords {
 
     private TopicWords() {}

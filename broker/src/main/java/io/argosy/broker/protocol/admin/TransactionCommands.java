@@ -16,10 +16,13 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
-/** Transactions that have not ended. */
+/** Handles the admin requests that list, commit and roll back open transactions. */
 record TransactionCommands(AdminParts parts, InstantSource clock) {
 
-    /** The leader knows what producers were asked. Without one, the rest is told as applied here. */
+    /**
+     * Lists the open transactions. Only the leader knows their status checks, so without a leader the response contains
+     * only this replica's applied state.
+     */
     void list(ListTransactionsRequest request, OperatorCall<ListTransactionsResponse> call) {
         int limit = AdminAnswers.page(request.getLimit());
         long nowMillis = clock.millis();
@@ -31,7 +34,7 @@ record TransactionCommands(AdminParts parts, InstantSource clock) {
         parts.state().waiting().scanHalves(0, Long.MAX_VALUE, half -> {
             boolean parked = OrphanChecks.isParked(nowMillis - half.millis());
             if (request.getParked() && !parked) {
-                return false; // The others are younger.
+                return false; // All remaining transactions are younger.
             }
             if (response.getTransactionsCount() == limit || looks[0]++ == TimerCommands.LOOKS_MAX) {
                 more[0] = true;
@@ -50,7 +53,11 @@ record TransactionCommands(AdminParts parts, InstantSource clock) {
         call.leadOr(response.build(), () -> call.answer(here));
     }
 
-    /** @param more than are listed */
+    /**
+     * Returns the status of a list response, with a note if the server truncated the list.
+     *
+     * @param more whether more transactions exist than were listed
+     */
     static AdminStatus listed(ListTransactionsRequest request, int listed, boolean more) {
         return more && listed < request.getLimit()
                 ? AdminAnswers.status(

@@ -11,8 +11,8 @@ import java.security.SecureRandom;
 import java.util.Optional;
 
 /**
- * Encrypts the secrets of users for superusers that do not hold the cluster secret. Keeps none: the caller puts them
- * into the settings.
+ * Encrypts a user's secret for a superuser who does not have the cluster secret. Nothing is stored: the caller adds the
+ * result to the cluster settings.
  */
 final class UserSecrets {
 

@@ -9,17 +9,18 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * What lists tell of the bytes of a waiting message.
+ * The ID and keys of a delayed or half message, read from its stored bytes for a listing.
  *
- * @param id empty if they cannot be read: the message is listed all the same, so that an operator can end it
- * @param problem why they cannot; empty if they can
+ * @param id the message ID, or empty if the bytes are unreadable; the message is still listed so that an operator can
+ *     resolve it
+ * @param problem the reason why the bytes are unreadable, or empty
  */
 record WaitingContent(String id, List<String> keys, String problem) {
 
-    /** May wait for the disk. */
+    /** Reads the message. May block on disk I/O. */
     static WaitingContent of(WaitingMessage message, WaitingBodies bodies) {
         try {
-            // One that has ended meanwhile has no bytes, which are read as a message without id and keys.
+            // A message that was just resolved has no bytes, which parse as a message without ID and keys.
             SystemProperties system = Message.parseFrom(
                             bodies.whole(message).map(WaitingMessage::bytes).orElse(ByteBuffer.allocate(0)))
                     .getSystemProperties();
@@ -29,7 +30,7 @@ record WaitingContent(String id, List<String> keys, String problem) {
         }
     }
 
-    /** The id, or why it is not known. */
+    /** Returns the message ID, or the reason why it is unknown. */
     String label() {
         return problem.isEmpty() ? id : problem;
     }

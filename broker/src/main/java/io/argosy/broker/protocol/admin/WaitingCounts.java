@@ -9,10 +9,10 @@ import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 
 /**
- * Counts what waits for its time, or for the end of its transaction. The index of times has more than that: recalled
- * messages and ended transactions are remembered there for a while, so that each must be looked up.
+ * Counts delayed messages and open transactions. The time index also keeps recalled messages and ended transactions for
+ * a while, so each index row must be looked up.
  *
- * @param looksMax the lookup budget of one request
+ * @param looksMax the maximum number of lookups per request
  */
 record WaitingCounts(WaitingMessages waiting, int looksMax) {
 
@@ -20,9 +20,9 @@ record WaitingCounts(WaitingMessages waiting, int looksMax) {
     private static final int ROWS_PER_LOOKUP = 20;
 
     /**
-     * What is deleted with a topic.
+     * The delayed messages and open transactions of one topic, which are lost if the topic is deleted.
      *
-     * @param more there may be more of both: not all were looked at
+     * @param more whether the lookup limit was reached, so that both counts are lower bounds
      */
     record OfTopic(long messages, long transactions, boolean more) {}
 
@@ -49,9 +49,9 @@ record WaitingCounts(WaitingMessages waiting, int looksMax) {
     }
 
     /**
-     * The number of delayed messages, whenever they are due.
+     * The total number of delayed messages, regardless of their due time.
      *
-     * @param upperBound there were too many half messages to subtract them all, so the number includes some
+     * @param upperBound whether the number includes half messages, because there were too many to subtract
      */
     record Delayed(long messages, boolean upperBound) {}
 
@@ -62,7 +62,7 @@ record WaitingCounts(WaitingMessages waiting, int looksMax) {
         return new Delayed(Math.max(0, waiting.totals().messages() - subtracted), halves[0] > rowsMax());
     }
 
-    /** How far the counts of {@link #perSpan} can be trusted. */
+    /** The accuracy of the counts from {@link #perSpan}. */
     enum Accuracy {
         EXACT,
         /** Not every message was looked up, so the later counts include recalled messages. */
@@ -71,7 +71,10 @@ record WaitingCounts(WaitingMessages waiting, int looksMax) {
         TRUNCATED
     }
 
-    /** Reports the time span of each message that is due before the end; overdue messages belong to the first span. */
+    /**
+     * Passes the time bucket index of each message that is due within the buckets to {@code message}. Overdue messages
+     * belong to the first bucket.
+     */
     Accuracy perSpan(long fromMillis, long spanMillis, int spans, IntConsumer message) {
         long[] rows = {0};
         waiting.scan(0, fromMillis + spanMillis * spans, due -> {
@@ -93,7 +96,7 @@ record WaitingCounts(WaitingMessages waiting, int looksMax) {
         return rows[0] > looksMax ? Accuracy.INCLUDES_RECALLED : Accuracy.EXACT;
     }
 
-    /** Tells the operator which numbers are not exact; empty if all are. */
+    /** Returns a note on which counts are inexact, or an empty string if all are exact. */
     String caveats(Accuracy accuracy, Delayed delayed) {
         List<String> caveats = new ArrayList<>();
         if (accuracy != Accuracy.EXACT) {
@@ -112,7 +115,7 @@ record WaitingCounts(WaitingMessages waiting, int looksMax) {
         return String.join("; ", caveats);
     }
 
-    /** The row budget of one scan. */
+    /** Returns the maximum number of index rows that one scan visits. */
     private long rowsMax() {
         return (long) ROWS_PER_LOOKUP * looksMax;
     }

@@ -1,6 +1,10 @@
 /**
- * Operator commands, on the admin listener, which the cluster secret protects. Reads are answered from what is applied
- * here; changes go to the leader, one hop at most. Handlers run on network threads and never wait.
+ * The admin gRPC service. {@link AdminListener} serves it on the admin port to holders of the cluster secret, and on
+ * the client port to authenticated users. {@link OperatorCalls} lists each RPC with its permissions, audit rule and
+ * handler.
+ *
+ * <p>Most reads use this replica's applied state. Changes are recorded in the audit log and forwarded to the leader, at
+ * most once. Handlers run on bounded thread pools, not on network threads.
  */
 @NullMarked
 package io.argosy.broker.protocol.admin;

@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
-/** Connections to the admin ports of the other broker groups, one to each. Thread-safe: it is closed from another thread. */
+/** Keeps one connection to an admin port of each other broker group. Thread-safe, because another thread closes it. */
 public final class AdminLinks implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofSeconds(2);
@@ -33,7 +33,7 @@ public final class AdminLinks implements AutoCloseable {
     private final Supplier<List<Group>> others;
     private final PeerProver prover;
 
-    /** By address. */
+    /** The open channels, by admin address. */
     private final Map<String, ManagedChannel> channels = new HashMap<>();
 
     private volatile boolean closed;
@@ -43,10 +43,13 @@ public final class AdminLinks implements AutoCloseable {
         this.prover = prover;
     }
 
-    /** A group, with the admin address of its leader, or else that of any replica. */
+    /** A broker group and the admin address of its leader, or of any connected replica if it has no leader. */
     record Target(String group, String address) {}
 
-    /** The other groups of which a replica is connected, by name; also one without a leader tells its settings. */
+    /**
+     * Returns the other broker groups that have a connected replica, sorted by name. A group without a leader can still
+     * serve its settings.
+     */
     List<Target> targets() {
         return others.get().stream()
                 .flatMap(group -> address(group).map(address -> new Target(group.name(), address)).stream())
@@ -61,7 +64,7 @@ public final class AdminLinks implements AutoCloseable {
                 .map(Replica::adminAddress);
     }
 
-    /** Ends the connections to replicas that are no target any more. Call it now and then. */
+    /** Closes the connections to replicas that are no longer targets. Call it periodically. */
     public synchronized void look() {
         List<String> wanted = targets().stream().map(Target::address).toList();
         for (String address : List.copyOf(channels.keySet())) {
@@ -71,7 +74,10 @@ public final class AdminLinks implements AutoCloseable {
         }
     }
 
-    /** One call, which has two seconds. After {@link #close} it never ends: no caller has to tell that from trouble. */
+    /**
+     * Sends one request with a 2-second deadline. After {@link #close}, the future never completes, so callers need not
+     * distinguish shutdown from failure.
+     */
     synchronized <A> CompletableFuture<A> ask(String address, BiConsumer<AdminStub, StreamObserver<A>> call) {
         CompletableFuture<A> result = new CompletableFuture<>();
         if (closed) {
@@ -89,7 +95,7 @@ public final class AdminLinks implements AutoCloseable {
                     if (failure == null) {
                         result.complete(answer);
                     } else if (!closed) {
-                        // Else the channel waits up to two minutes before it connects again.
+                        // Without a reset, the channel backs off for up to two minutes before it reconnects.
                         channel.resetConnectBackoff();
                         result.completeExceptionally(failure);
                     }

@@ -6,9 +6,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Routes of the whole cluster, at a broker: of its own group from itself, of the others from a name server.
+ * A broker's view of the routes of the whole cluster. It combines the local group's routes with those of other broker
+ * groups, which come from a name server.
  *
- * @param own the group that this broker belongs to
+ * @param own the routes of this broker's own group
  */
 public record ClusterRoutes(RouteSource own, OtherGroups others) implements RouteSource {
 
@@ -24,7 +25,10 @@ public record ClusterRoutes(RouteSource own, OtherGroups others) implements Rout
         return own.groups().stream().map(this::judged).toList();
     }
 
-    /** During an election a replica knows of no other one: only a name server can tell that from a lost majority. */
+    /**
+     * Treats the local group as available unless a name server reports otherwise. During an election, a replica cannot
+     * tell whether its group has lost the majority.
+     */
     private Group judged(Group group) {
         return !group.answers() && others.own().map(Group::answers).orElse(true) ? group.answering() : group;
     }

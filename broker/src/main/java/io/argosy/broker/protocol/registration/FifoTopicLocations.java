@@ -50,7 +50,7 @@ final class FifoTopicLocations {
         }
     }
 
-    /** The broker group in which the topic was last seen as a FIFO topic. */
+    /** Returns the broker group in which the topic was last seen as a FIFO topic. */
     Optional<String> brokerGroupOf(String topic) {
         return Optional.ofNullable(groupByTopic.get(topic));
     }

@@ -20,19 +20,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * For how long each name server has accepted this replica's group under its name. Name servers keep nothing on disk, so
- * that after a start they ask: of two groups of one name, the one that had it for longer keeps it (docs/adr/0009).
+ * Tracks how long each name server has accepted this broker group under its name. Name servers store nothing on disk,
+ * so after a restart they rely on this value: if two groups claim one name, the group that has held it longer keeps it
+ * (docs/adr/0009).
  *
- * <p>One line for each name server in the file {@code registrations} of the data folder: address, group UUID, seconds,
- * and when it was last accepted. A replica that loses the file counts as new; the others of its group still know.
- * Confined to the registrar's thread.
+ * <p>The file {@code registrations} in the data directory has one line per name server: address, group UUID, seconds
+ * held, and time of the last acceptance. A replica that loses the file counts as new, but the other replicas of its
+ * group still have theirs. Confined to the registrar thread.
  */
 public final class HeldNames {
 
-    /** A group that was away for longer has given its names up. */
+    /** A group that is not registered for this long loses its claim to its name. */
     static final Duration FORGOTTEN_AFTER = Duration.ofDays(1);
 
-    /** Name servers answer each second; a longer pause was none of their time. */
+    /** Name servers respond every second, so a gap of this length does not count as time held. */
     private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private static final long SAVE_SECONDS = TimeUnit.HOURS.toSeconds(1);
@@ -64,10 +65,10 @@ public final class HeldNames {
     }
 
     /**
-     * Reads what is there.
+     * Loads the file if it exists.
      *
      * @param nanoClock measures how long a name was held
-     * @param clock tells only whether the last time was within a day
+     * @param clock used only to check whether the last acceptance was within a day
      */
     public HeldNames(Path dataFolder, LongSupplier nanoClock, InstantSource clock) {
         this.file = dataFolder.resolve("registrations");
@@ -96,7 +97,7 @@ public final class HeldNames {
         byAddress.put(words[0], held);
     }
 
-    /** For how long that name server has accepted the group; 0 if it never did, or not for a day. */
+    /** Returns how long the name server has accepted the group, or 0 if it has not done so within the last day. */
     long seconds(HostPort nameServer, UUID group) {
         Held held = byAddress.get(nameServer.toString());
         if (held == null || !held.group.equals(group)) {
@@ -106,13 +107,13 @@ public final class HeldNames {
         return agoSeconds < FORGOTTEN_AFTER.toSeconds() ? held.seconds() : 0;
     }
 
-    /** The name server has just accepted the group, again or for the first time. */
+    /** Records that the name server has just accepted the group. */
     void accepted(HostPort nameServer, UUID group) {
         long nowNanos = nanoClock.getAsLong();
         boolean goesOn = seconds(nameServer, group) > 0;
         Held held = byAddress.get(nameServer.toString());
         if (held == null || !goesOn) {
-            // A second, because nothing would mean never.
+            // Start at one second, because 0 means never accepted.
             held = new Held(group, TimeUnit.SECONDS.toNanos(1), nowNanos);
             byAddress.put(nameServer.toString(), held);
         }
@@ -126,7 +127,7 @@ public final class HeldNames {
     }
 
     /**
-     * Without a force: after a loss of power the other replicas of the group still know, or the file is an older one.
+     * Writes the file without fsync. After a power failure, an older file or the values of the other replicas suffice.
      */
     private void save() {
         List<String> lines = new ArrayList<>();

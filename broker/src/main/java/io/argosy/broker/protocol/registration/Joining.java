@@ -11,16 +11,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * When a new broker group opens to clients. Without the settings of the cluster it would let all of them do everything,
- * and know no namespaces. So it first copies what another group has, or hears from it or a name server that there is
- * nothing; else it stays closed. It also waits for the settings of consumer groups, as long as another group is telling
- * them. Any thread.
+ * Decides when a new broker group starts accepting clients. Without the cluster settings, it would enforce no
+ * permissions and know no namespaces. It therefore stays closed until it has copied the settings from another group, or
+ * learns from a group or name server that none exist. It also waits for consumer group settings while another group is
+ * serving them. Callable from any thread.
  */
 public final class Joining {
 
     private static final Logger log = LoggerFactory.getLogger(Joining.class);
 
-    /** Half a minute: then an operator should know what is missing. */
+    /** The number of polls (30 seconds) after which a warning tells the operator what is missing. */
     static final int LOOKS_MAX = 60;
 
     private final SharedSettings settings;
@@ -33,7 +33,9 @@ public final class Joining {
     private int looks;
 
     /**
-     * @param others broker groups that may have settings, as name servers know; empty until one has told
+     * Creates the gate.
+     *
+     * @param others the broker groups that may have settings; empty until a name server has responded
      * @param groupSettingsTaken see {@link NewerSettings#areTaken}
      */
     public Joining(
@@ -47,9 +49,9 @@ public final class Joining {
         this.others = others;
     }
 
-    /** Whether it is open to clients; once true, it stays so. */
+    /** Returns whether the group accepts clients. Once true, the result stays true. */
     public boolean isOver() {
-        // One that has topics is not new.
+        // A group that has topics is not new.
         if (!over && (topics.version() > 0 || (knowsUsers() && groupSettingsTaken.getAsBoolean()))) {
             over = true;
         }
@@ -57,14 +59,14 @@ public final class Joining {
     }
 
     private boolean knowsUsers() {
-        // If the groups of a cluster start together, none finds another one. Name servers forget groups that are gone
-        // for good.
+        // If all groups of a cluster start together, none finds another. Name servers drop groups that are permanently
+        // gone.
         return settings.current().isPresent()
                 || noneElsewhere
                 || others.get().filter(List::isEmpty).isPresent();
     }
 
-    /** Another group has answered. */
+    /** Records whether another broker group reported that it has cluster settings. */
     void heard(boolean hasSettings) {
         if (hasSettings) {
             someElsewhere = true;
@@ -73,14 +75,17 @@ public final class Joining {
         }
     }
 
-    /** Call it about twice a second, from one thread. */
+    /** Logs a warning if the group stays closed for too long. Call it about twice a second, from one thread. */
     void look() {
         if (!isOver() && ++looks == LOOKS_MAX) {
             log.warn("{}", reason());
         }
     }
 
-    /** Why clients are not sent here, and what to do; empty if they are. */
+    /**
+     * Returns why the group rejects clients and how to fix that. Empty if the group is open or the first 30 seconds
+     * have not passed.
+     */
     public Optional<String> problem() {
         return isOver() || looks < LOOKS_MAX ? Optional.empty() : Optional.of(reason());
     }

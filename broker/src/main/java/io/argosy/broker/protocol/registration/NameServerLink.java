@@ -20,15 +20,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The stream to one name server. Tried again with each beat while it is down, each time over a fresh channel: a channel
- * that has failed would wait for up to two minutes by itself, and keep the address it once looked up.
+ * The registration stream to one name server. While it is down, each heartbeat reconnects over a new channel, because a
+ * failed channel backs off for up to two minutes and keeps its resolved address.
  */
 final class NameServerLink {
 
     private static final Logger log = LoggerFactory.getLogger(NameServerLink.class);
     private static final int ACK_BYTES_MAX = 1 << 20;
 
-    /** Updates without an answer after which the name server counts as frozen. */
+    /** The number of unacknowledged updates after which the name server counts as unresponsive. */
     private static final int UNANSWERED_MAX = 30;
 
     private final HostPort address;
@@ -42,8 +42,10 @@ final class NameServerLink {
     private volatile NameServerState state;
 
     /**
-     * @param thread owns this object; callbacks of the network come back to it
-     * @param accepted called with each update that the name server takes
+     * Creates a link that is not connected yet.
+     *
+     * @param thread the executor that owns this object and runs its network callbacks
+     * @param accepted called for each update that the name server accepts
      */
     NameServerLink(
             HostPort address,
@@ -59,12 +61,12 @@ final class NameServerLink {
         this.state = new NameServerState(address, Standing.UNREACHABLE, "not asked yet");
     }
 
-    /** From any thread. */
+    /** Returns the registration state. Callable from any thread. */
     NameServerState state() {
         return state;
     }
 
-    /** A sign of life, or another attempt to connect. */
+    /** Sends a heartbeat, or reconnects if the stream is down. */
     void beat(TopicHistory history, GroupFence fence) {
         if (attempt.isEmpty()) {
             connect();
@@ -73,17 +75,17 @@ final class NameServerLink {
         attempt.get().beat(history, fence);
     }
 
-    /** What changed since this name server was told last. */
+    /** Sends the topic changes since the last update. */
     void tellChanges(TopicHistory history, GroupFence fence) {
         attempt.ifPresent(current -> current.tellChanges(history, fence));
     }
 
-    /** Changes were lost on the way here. */
+    /** Makes the next update contain the full state instead of a delta. */
     void tellEverythingNext() {
         attempt.ifPresent(current -> current.fullNext = true);
     }
 
-    /** There is nothing to register any more. */
+    /** Closes the stream because this replica has nothing to register. */
     void disconnect() {
         if (attempt.isPresent()) {
             log.info("no longer registered with name server address={}", address);
@@ -113,7 +115,7 @@ final class NameServerLink {
                 }));
     }
 
-    /** One connection, from dialing to its end. */
+    /** One connection attempt and the stream that it opens. */
     private final class Attempt {
 
         private final ManagedChannel channel;
@@ -152,7 +154,7 @@ final class NameServerLink {
             }
         }
 
-        /** @return whether there was something to tell */
+        /** Sends the pending changes, and returns whether there were any. */
         boolean tellChanges(TopicHistory history, GroupFence fence) {
             if (stream.isEmpty() || !(fullNext || history.hasNewerThan(toldVersion))) {
                 return false;
@@ -223,7 +225,7 @@ final class NameServerLink {
             stream.ifPresent(open -> open.onNext(update));
         }
 
-        /** The same trouble comes back with every beat; the log needs it once. */
+        /** Records a failure, and logs it only if it differs from the previous one. */
         private void trouble(Standing standing, String what) {
             if (!what.equals(lastTrouble)) {
                 lastTrouble = what;
@@ -233,7 +235,7 @@ final class NameServerLink {
         }
     }
 
-    /** On network threads: hands over. */
+    /** Passes responses from network threads to the registrar thread. */
     private final class Answers implements StreamObserver<RegistrationAck> {
 
         private final Attempt owner;

@@ -5,10 +5,10 @@ import io.argosy.server.config.HostPort;
 import io.argosy.wire.tls.OtherCertificate;
 
 /**
- * What one name server says to this replica.
+ * The state of this replica's registration with one name server.
  *
- * @param detail why it is not registered there, and what to do; empty if it is
- * @param encryption as it tells with each registration; nothing is set in it before
+ * @param detail why the replica is not registered and how to fix that; empty if it is registered
+ * @param encryption the name server's TLS information from its last acknowledgement; the default instance before that
  */
 public record NameServerState(HostPort address, Standing standing, String detail, EncryptionInfo encryption) {
 
@@ -16,18 +16,24 @@ public record NameServerState(HostPort address, Standing standing, String detail
         this(address, standing, detail, EncryptionInfo.getDefaultInstance());
     }
 
-    /** The detail begins with the status of the call that failed. */
+    /**
+     * Returns whether the detail, which starts with the failed call's gRPC status, indicates a different cluster
+     * secret.
+     */
     public static boolean tellsOfAnotherSecret(String detail) {
         return detail.startsWith("UNAUTHENTICATED")
                 && OtherCertificate.problem(detail).isEmpty();
     }
 
-    /** Whether clients that ask this name server find the replica. */
+    /**
+     * The registration status. It starts as {@code UNREACHABLE}. An accepted update changes it to {@code REGISTERED}, a
+     * rejected update to {@code REFUSED}, and a broken stream or deferred registration back to {@code UNREACHABLE}.
+     */
     public enum Standing {
         REGISTERED,
-        /** Another group or another process has the name; a person must decide. */
+        /** Another group or process has registered the same name. An operator must resolve the conflict. */
         REFUSED,
-        /** Not connected, or not asked yet; it is tried again each second. */
+        /** Not connected or not accepted yet. The replica retries every second. */
         UNREACHABLE
     }
 }

@@ -18,14 +18,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * While this replica leads: asks the other broker groups in turn for their settings of topics and consumer groups, and
- * brings the newer ones into the log of this group. In a new group each replica asks, until it has those of the
- * consumer groups.
+ * Copies newer topic and consumer group settings from other broker groups. The leader polls the groups in turn and
+ * proposes the newer settings to its own log. In a new group, every replica polls until it has the consumer group
+ * settings.
  */
 public final class NewerSettings {
     private static final Logger log = LoggerFactory.getLogger(NewerSettings.class);
 
-    /** Ten seconds: then a new group opens without them, and takes them when it can. */
+    /** The number of polls (10 seconds) after which a new group opens without the settings and copies them later. */
     private static final int LOOKS_MAX = 20;
 
     private final ChangedSettings own;
@@ -34,13 +34,17 @@ public final class NewerSettings {
     private final AdminLinks links;
     private final InstantSource clock;
 
-    /** By admin address. */
+    /** The polled replicas, by admin address. */
     private final Map<String, Source> sources = new HashMap<>();
 
     private int turn;
     private volatile boolean asked;
 
-    /** @param copies whether this replica leads, and the log may hold copies */
+    /**
+     * Creates the synchronizer.
+     *
+     * @param copies whether this replica is the leader and the feature level allows copied settings
+     */
     public NewerSettings(
             ChangedSettings own, BooleanSupplier copies, Proposals proposals, AdminLinks links, InstantSource clock) {
         this.own = own;
@@ -50,7 +54,10 @@ public final class NewerSettings {
         this.clock = clock;
     }
 
-    /** Whether a new group need wait no longer: it has what another one has, or no other one tells it. Any thread. */
+    /**
+     * Returns whether a new group can stop waiting: it has another group's settings, or no group provides them.
+     * Callable from any thread.
+     */
     public boolean areTaken() {
         return asked || addresses().isEmpty();
     }
@@ -59,7 +66,7 @@ public final class NewerSettings {
         return links.targets().stream().map(AdminLinks.Target::address).toList();
     }
 
-    /** Call it about twice a second, from one thread. */
+    /** Polls the next broker group. Call it about twice a second, from one thread. */
     public void look() {
         boolean isNew = !asked && own.topics().version() == 0;
         List<String> addresses = copies.getAsBoolean() || isNew ? addresses() : List.of();
@@ -75,15 +82,15 @@ public final class NewerSettings {
     }
 
     /**
-     * How far the settings of another group were taken.
+     * The progress of copying another group's settings.
      *
-     * @param revision that it told with the first page; 0 before that
-     * @param topicsVersion of this group then: a topic that was created since has missed its settings
-     * @param next page; empty after the last one
+     * @param revision the revision reported with the first page; 0 before that
+     * @param topicsVersion the local topics version at that time; a topic created later has missed its settings
+     * @param next the token of the next page; empty after the last page
      */
     private record Taken(long revision, long topicsVersion, String next) {}
 
-    /** A replica of another group. */
+    /** A replica of another broker group from which settings are copied. */
     private final class Source {
         private final String address;
         private final AtomicBoolean asking = new AtomicBoolean();
@@ -126,7 +133,7 @@ public final class NewerSettings {
                     });
         }
 
-        /** True once this replica has applied all that is news on the page. */
+        /** Proposes the page's newer settings. Completes with true once this replica has applied all of them. */
         private CompletableFuture<Boolean> take(ListChangedSettingsResponse page) {
             List<Command> news = new ArrayList<>();
             for (ByteString copy : page.getCopiesList()) {
@@ -150,7 +157,7 @@ public final class NewerSettings {
             return all;
         }
 
-        /** Said once, not every second. */
+        /** Logs a failure only if it differs from the previous one. */
         private void failed(String why) {
             asked = true;
             if (!why.equals(lastTrouble)) {

@@ -42,21 +42,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The other broker groups of the cluster, as a name server tells them: asked regularly, and once more before a topic is
- * created for its first message. While no name server answers, what was known last stays. Read from any thread, changed
- * by its own.
+ * Caches the routes of the other broker groups. It polls a name server periodically, and again before a topic is
+ * auto-created. While no name server responds, the last known routes stay in use. Any thread may read; only this
+ * class's own thread writes.
  */
 public final class OtherGroups implements OtherPlaces, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(OtherGroups.class);
 
-    /** As large as the full state that a name server takes. */
+    /** The maximum response size, which equals the largest full state that a name server accepts. */
     private static final int ANSWER_BYTES_MAX = 64 << 20;
 
-    /** A first message waits no longer for a name server that is frozen. */
+    /** The request timeout, which bounds how long a topic's first send waits for an unresponsive name server. */
     private static final Duration PATIENCE = Duration.ofSeconds(1);
 
-    /** Between questions, until one was answered. */
+    /** The retry interval until the first response arrives. */
     private static final long FIRST_AGAIN_MILLIS = 200;
 
     private final String ownGroup;
@@ -70,7 +70,7 @@ public final class OtherGroups implements OtherPlaces, AutoCloseable {
     private volatile Optional<Group> own = Optional.empty();
     private volatile boolean told;
 
-    // Own thread only.
+    // The following fields are confined to this class's thread.
     private final FifoTopicLocations fifoTopics;
     private final List<Runnable> waiting = new ArrayList<>();
     private Optional<ManagedChannel> channel = Optional.empty();
@@ -82,8 +82,10 @@ public final class OtherGroups implements OtherPlaces, AutoCloseable {
     private record Known(GroupRoutes view, Group group, Map<String, TopicRoute> topics, Set<String> fifoTopics) {}
 
     /**
-     * @param interval between requests to a name server
-     * @param dataDirectory stores the locations of the other groups' FIFO topics
+     * Creates an empty cache.
+     *
+     * @param interval the time between requests to a name server
+     * @param dataDirectory the directory that stores the locations of the other groups' FIFO topics
      */
     public OtherGroups(
             String ownGroup,
@@ -114,12 +116,15 @@ public final class OtherGroups implements OtherPlaces, AutoCloseable {
         }
     }
 
-    /** Sorted by name. */
+    /** Returns the other broker groups, sorted by name. */
     public List<Group> groups() {
         return known.values().stream().map(Known::group).toList();
     }
 
-    /** Those that may have settings of the cluster; empty until a name server has told them, if there is one. */
+    /**
+     * Returns the groups that may have cluster settings, or empty if name servers are configured but none has responded
+     * yet.
+     */
     public Optional<List<Group>> maybeWithSettings() {
         if (!told && !nameServers.isEmpty()) {
             return Optional.empty();
@@ -131,13 +136,14 @@ public final class OtherGroups implements OtherPlaces, AutoCloseable {
     }
 
     /**
-     * The own group as the name server has it; empty if none is registered under the name, or no name server answers.
+     * Returns the name server's view of this broker group, or empty if the group is not registered or no name server
+     * has responded.
      */
     public Optional<Group> own() {
         return own;
     }
 
-    /** The number of a process of the own group; 0 while no name server tells it. */
+    /** Returns the incarnation number of a replica of this group, or 0 if no name server has reported it. */
     public long process(int replicaId) {
         return own.stream()
                 .flatMap(group -> group.replicas().stream())
@@ -147,7 +153,9 @@ public final class OtherGroups implements OtherPlaces, AutoCloseable {
                 .orElse(0);
     }
 
-    /** As {@link Replica#createsByName}, of a replica of the own group; false while no name server tells it. */
+    /**
+     * Returns {@link Replica#createsByName} for a replica of this group, or false if no name server has reported it.
+     */
     public boolean createsByName(int replicaId) {
         return own.stream()
                 .flatMap(group -> group.replicas().stream())
@@ -155,8 +163,8 @@ public final class OtherGroups implements OtherPlaces, AutoCloseable {
     }
 
     /**
-     * Those of the own group that take classic clients, of which this replica is one; empty while that is not known,
-     * because no name server tells it.
+     * Returns the replicas of this group that accept remoting clients, or empty until a name server lists this replica
+     * among them.
      */
     public Optional<Set<Integer>> takeClassicClients() {
         return own.map(group -> group.replicas().stream()
@@ -166,7 +174,7 @@ public final class OtherGroups implements OtherPlaces, AutoCloseable {
                 .filter(replicas -> replicas.contains(self));
     }
 
-    /** Where the topic lives beside the own group, sorted by group name. */
+    /** Returns the topic's locations in other broker groups, sorted by group name. */
     @Override
     public List<Place> places(String topic) {
         List<Place> places = new ArrayList<>();
@@ -195,7 +203,8 @@ public final class OtherGroups implements OtherPlaces, AutoCloseable {
     }
 
     /**
-     * Runs the task after the next answer of a name server, or once none answers; at once if there is no name server.
+     * Runs the task after the next name server request succeeds or fails, or immediately if no name server is
+     * configured.
      */
     public void refresh(Runnable task) {
         if (nameServers.isEmpty()) {
@@ -204,7 +213,7 @@ public final class OtherGroups implements OtherPlaces, AutoCloseable {
         }
         thread.execute(() -> {
             waiting.add(task);
-            // An answer that is under way may be older than the topic.
+            // The response to a request in flight may predate the topic, so the task waits for the next request.
             if (!asking) {
                 ask();
             }
@@ -224,7 +233,8 @@ public final class OtherGroups implements OtherPlaces, AutoCloseable {
                     + " Start that broker group. If it is permanently lost, run 'argosy topic create " + topic
                     + " --type fifo'");
         }
-        // As the routes say it (D18): two groups must not both create it.
+        // Choose the creating group by the same rule as the routes (D18), so that two groups never both create the
+        // topic.
         List<Group> all = new ArrayList<>(groups());
         all.add(own.orElseGet(this::unregistered));
         return RouteEncoder.creator(topic, all)
@@ -232,7 +242,7 @@ public final class OtherGroups implements OtherPlaces, AutoCloseable {
                 .map(group -> "it is being created in broker group " + name(group) + ": refresh its route");
     }
 
-    /** The own group as its clients see it, while no name server tells of it. */
+    /** Returns this broker group as its clients see it while no name server reports it. */
     private Group unregistered() {
         return new Group(
                 ownGroup,
@@ -257,7 +267,7 @@ public final class OtherGroups implements OtherPlaces, AutoCloseable {
         thread.shutdown();
     }
 
-    // ---- own thread ----
+    // The methods below run on this class's thread.
 
     private void ask() {
         if (asking) {
@@ -290,7 +300,7 @@ public final class OtherGroups implements OtherPlaces, AutoCloseable {
                 }));
     }
 
-    /** One client's trouble is not the others'. */
+    /** Runs a task, isolating its failure from the tasks of other clients. */
     private static void run(Runnable task) {
         try {
             task.run();
@@ -322,7 +332,10 @@ public final class OtherGroups implements OtherPlaces, AutoCloseable {
         return request.build();
     }
 
-    /** The next question goes to the next name server, over a fresh channel, which looks its name up again. */
+    /**
+     * Handles a failed request. The next request goes to the next name server over a new channel, which resolves the
+     * host name again.
+     */
     private void failed(Throwable failure) {
         disconnect();
         asked++;
@@ -336,7 +349,7 @@ public final class OtherGroups implements OtherPlaces, AutoCloseable {
                     trouble);
         }
         if (!told && !again) {
-            // A new broker group waits for that.
+            // Retry soon, because a new broker group waits for the first response.
             again = true;
             var unused = thread.schedule(this::askAgain, FIRST_AGAIN_MILLIS, TimeUnit.MILLISECONDS);
         }

@@ -46,18 +46,20 @@ public final class Registrar implements AutoCloseable {
     private final List<NameServerLink> links;
     private final TopicHistory history = new TopicHistory();
 
-    // From other threads to ours.
+    // Topic changes passed from other threads to the registrar thread.
     private final BlockingQueue<Change> news = new ArrayBlockingQueue<>(NEWS_MAX);
     private final AtomicBoolean newsLost = new AtomicBoolean();
     private final AtomicBoolean wakened = new AtomicBoolean();
 
     /**
-     * @param replicas where clients and tools find each replica of the group, this one included; from any thread
-     * @param namespaces of clients that the cluster keeps apart, from any thread
-     * @param retries of consumer groups that have rules of their own, from any thread
-     * @param standing what this replica is now, from any thread; empty while its group is not born, and then nothing is
-     *     registered
-     * @param held for how long name servers know the group; belongs to this registrar from now on
+     * Creates a registrar. All suppliers must be callable from any thread.
+     *
+     * @param replicas the client and admin addresses of all replicas of the group, including this one
+     * @param namespaces the client namespaces that the cluster isolates
+     * @param retries the consumer groups that have their own retry policies
+     * @param standing this replica's current Raft state; empty until the group is bootstrapped, and nothing is
+     *     registered until then
+     * @param held how long each name server has accepted the group; owned by this registrar from now on
      */
     public Registrar(
             RegistrarConfig config,
@@ -97,7 +99,7 @@ public final class Registrar implements AutoCloseable {
         var unusedToo = thread.scheduleWithFixedDelay(this::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** Reports changes soon of what has no listeners. */
+    /** Polls the state that has no change listeners, and sends an early heartbeat if it changed. */
     private void look() {
         if (standing.get().isPresent() != registering || (registering && isNews())) {
             beat();
@@ -108,12 +110,15 @@ public final class Registrar implements AutoCloseable {
         return !replicas.get().equals(toldReplicas) || !retries.get().equals(toldRetries);
     }
 
-    /** This replica's role or term has changed: name servers hear it at once. Callable from any thread. */
+    /** Notifies the name servers immediately that this replica's role or term has changed. Callable from any thread. */
     public void standingChanged() {
         thread.execute(this::beat);
     }
 
-    /** Name servers hear at once what only the full state tells: namespaces, the stage. Callable from any thread. */
+    /**
+     * Sends the full state immediately, for changes that a delta cannot carry, such as namespaces and the drain stage.
+     * Callable from any thread.
+     */
     public void tellEverything() {
         thread.execute(() -> {
             links.forEach(NameServerLink::tellEverythingNext);
@@ -126,7 +131,7 @@ public final class Registrar implements AutoCloseable {
         thread.execute(() -> links.forEach(NameServerLink::close));
         thread.shutdown();
         try {
-            // It may be writing to the data folder.
+            // The registrar thread may still be writing to the data directory.
             if (!thread.awaitTermination(1, TimeUnit.SECONDS)) {
                 log.warn("the registrar is still running replica={}", config.self());
             }
@@ -135,26 +140,26 @@ public final class Registrar implements AutoCloseable {
         }
     }
 
-    /** What each name server says, from any thread. */
+    /** Returns the registration state for each name server. Callable from any thread. */
     public List<NameServerState> nameServers() {
         return links.stream().map(NameServerLink::state).toList();
     }
 
-    /** Whether the name server sends clients here. */
+    /** Returns whether the name server routes clients to this replica. */
     public boolean isTakenBy(String nameServer) {
         return nameServers().stream()
                 .filter(server -> server.address().toString().equals(nameServer))
                 .anyMatch(server -> server.standing() == NameServerState.Standing.REGISTERED);
     }
 
-    /** Whether the name server has another cluster secret. */
+    /** Returns whether the name server has a different cluster secret. */
     public boolean isSecretRefusedBy(String nameServer) {
         return nameServers().stream()
                 .filter(server -> server.address().toString().equals(nameServer))
                 .anyMatch(server -> NameServerState.tellsOfAnotherSecret(server.detail()));
     }
 
-    /** Why clients that ask name servers are not sent here, if at least one refuses this replica and none takes it. */
+    /** Returns the reason if at least one name server rejects this replica and none accepts it. */
     public Optional<String> refusal() {
         List<NameServerState> all = nameServers();
         return all.stream().anyMatch(server -> server.standing() == NameServerState.Standing.REGISTERED)
@@ -165,7 +170,10 @@ public final class Registrar implements AutoCloseable {
                         .map(server -> "clients are not routed here: " + server.address() + " " + server.detail());
     }
 
-    /** As {@link #refusal}, until a name server has taken this replica once: one that serves goes on serving. */
+    /**
+     * Returns {@link #refusal} until a name server first accepts this replica, so that a later rejection does not stop
+     * a serving replica.
+     */
     public Optional<String> refusalAtStart() {
         return taken ? Optional.empty() : refusal();
     }
@@ -175,7 +183,7 @@ public final class Registrar implements AutoCloseable {
         standing.get().ifPresent(now -> held.accepted(nameServer, now.groupUuid()));
     }
 
-    /** On the applier thread: only hands the news over, and never waits. */
+    /** Queues a topic change for the registrar thread. Runs on the applier thread and never blocks. */
     private void changed(Change change) {
         if (!news.offer(change)) {
             newsLost.set(true);
@@ -191,7 +199,7 @@ public final class Registrar implements AutoCloseable {
         standing.get().ifPresent(now -> links.forEach(link -> link.tellChanges(history, now.fence(config.self()))));
     }
 
-    /** An exception would end the schedule, and the name servers would not hear of this replica again. */
+    /** Sends a heartbeat and catches all exceptions, which would otherwise cancel the periodic task. */
     private void beat() {
         try {
             beatOnce();
@@ -212,7 +220,7 @@ public final class Registrar implements AutoCloseable {
             }
             links.forEach(link -> link.beat(history, now.get().fence(config.self())));
         } else {
-            // Removed from its group, or not in one yet: clients must not be sent here.
+            // This replica was removed from its group or has not joined one yet, so clients must not be routed here.
             links.forEach(NameServerLink::disconnect);
         }
     }
@@ -228,7 +236,10 @@ public final class Registrar implements AutoCloseable {
         }
     }
 
-    /** The version is read first: the topics are then at least as new, and a change told twice does no harm. */
+    /**
+     * Builds the full state. It reads the version first, so the topics are at least as new; sending a change twice is
+     * harmless.
+     */
     private Optional<RegistrationUpdate> fullState(HostPort nameServer) {
         long version = topics.version();
         return standing.get()

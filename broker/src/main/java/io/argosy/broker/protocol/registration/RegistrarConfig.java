@@ -6,10 +6,12 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * @param self id of this replica
- * @param incarnation of this process, as its peers hear it
- * @param nameServers registration addresses; names are looked up with each attempt to connect
- * @param heartbeat between signs of life, and the longest pause before a lost name server is tried again; 1 s
+ * The configuration of the {@link Registrar}.
+ *
+ * @param self the ID of this replica
+ * @param incarnation the number that identifies this process run, the same that its peers see
+ * @param nameServers the registration addresses; host names are resolved on every connection attempt
+ * @param heartbeat the interval between heartbeats and between reconnection attempts; 1 s
  */
 public record RegistrarConfig(
         int self, long incarnation, Topics.AutoCreate autoCreate, List<HostPort> nameServers, Duration heartbeat) {

@@ -17,14 +17,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * While this replica leads: asks other broker groups for newer settings of the cluster, their home most often, and
- * brings them into the log of this group. In a new group each replica asks, until it knows whether there are any.
+ * Copies newer cluster settings from other broker groups. The leader polls them, mostly the settings' home group, and
+ * proposes newer settings to its own log. In a new group, every replica polls until it knows whether any settings
+ * exist.
  */
 public final class SettingsCopies {
 
     private static final Logger log = LoggerFactory.getLogger(SettingsCopies.class);
 
-    /** One look of so many goes to another group than the home: a new home tells of itself there. */
+    /** Every nth poll goes to the next group in turn instead of the home group, to discover that the home has moved. */
     private static final int OTHERS_EVERY = 5;
 
     private final Leading leading;
@@ -44,7 +45,7 @@ public final class SettingsCopies {
         this.clock = clock;
     }
 
-    /** Call it about twice a second, from one thread. */
+    /** Polls one broker group. Call it about twice a second, from one thread. */
     public void look() {
         joining.look();
         List<Target> others = links.targets();
@@ -79,7 +80,7 @@ public final class SettingsCopies {
                 .whenComplete((answer, failure) -> {
                     if (failure != null) {
                         if (Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED) {
-                            joining.heard(false); // It runs a program that knows no such settings.
+                            joining.heard(false); // The other group runs a version without cluster settings.
                         }
                         trouble(address + ": " + failure.getMessage());
                     } else {
@@ -112,7 +113,7 @@ public final class SettingsCopies {
         }
     }
 
-    /** Once, not every second. */
+    /** Logs a failure only if it differs from the previous one. */
     private void trouble(String what) {
         if (!what.equals(lastTrouble)) {
             lastTrouble = what;

@@ -6,10 +6,10 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 
 /**
- * What this replica is in its group now.
+ * This replica's Raft state, as it is reported to the name servers.
  *
- * @param recoveryEpoch how often the group was recovered by force
- * @param leading only then does it claim the term at the name servers
+ * @param recoveryEpoch the number of forced recoveries of the group
+ * @param leading whether this replica is the leader; only a leader claims the term at the name servers
  */
 public record Standing(String groupName, UUID groupUuid, long recoveryEpoch, long term, boolean leading) {
 

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The latest changes of topics, so that a name server that lacks only a few of them does not need the full state. */
+/**
+ * The most recent topic changes, so that a name server that is slightly behind can get a delta instead of the full
+ * state.
+ */
 final class TopicHistory {
 
     private static final int CHANGES_MAX = 4096;
@@ -35,15 +38,14 @@ final class TopicHistory {
         changes.clear();
     }
 
-    /** Whether something happened after the version, as far as this history knows. */
+    /** Returns whether this history contains a change after the given version. */
     boolean hasNewerThan(long version) {
         return !changes.isEmpty() && changes.getLast().version() > version;
     }
 
     /**
-     * What happened after the version; of a topic changed twice only the last.
-     *
-     * @return empty if the history does not reach back that far
+     * Returns the last change of each topic since the given version, or empty if the history does not reach back that
+     * far.
      */
     Optional<Delta> since(long version, GroupFence fence) {
         if (changes.isEmpty() || changes.getFirst().version() > version + 1) {

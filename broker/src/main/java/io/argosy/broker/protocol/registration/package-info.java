@@ -1,8 +1,11 @@
 /**
- * This replica at the name servers: one stream to each, full state once, changes at once, a light heartbeat every
- * second. Name servers may come and go; nothing here ever blocks or fails the broker.
+ * Connects a broker to the rest of the cluster. {@link Registrar} keeps one stream to each name server, and sends the
+ * full state once, changes immediately and a heartbeat every second. {@link OtherGroups} caches the routes of other
+ * broker groups, and {@link SettingsCopies} and {@link NewerSettings} copy their settings. An unavailable name server
+ * never blocks or stops the broker.
  *
- * <p>One thread, "registrar", owns all state; network and applier threads hand their news over to it.
+ * <p>The "registrar" thread owns all registration state. Network and applier threads pass events to it.
+ * {@link NameServerState.Standing} lists the registration states.
  */
 @NullMarked
 package io.argosy.broker.protocol.registration;
