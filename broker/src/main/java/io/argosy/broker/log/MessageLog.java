@@ -31,7 +31,11 @@ public final class MessageLog {
 
     private final Supplier<LogReader> raftLog;
 
-    /** @param raftLog called for every read, because the log's readers are created before the Raft node starts */
+    /**
+     * Creates the reader.
+     *
+     * @param raftLog called for every read, because the log's readers are created before the Raft node starts
+     */
     public MessageLog(Supplier<LogReader> raftLog) {
         this.raftLog = raftLog;
     }

@@ -7,14 +7,15 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * A message as an entry of the log brings it: a message that waited, or became a dead letter, has several.
+ * One occurrence of a message in a log entry. A message that was delayed or moved to a dead-letter queue occurs several
+ * times.
  *
- * @param ordinal of the message in its entry
- * @param timestampMillis the leader's clock
- * @param topicId where it goes
- * @param until what it waits for; empty if it does not
- * @param cause why it comes now, if it was there before or comes with others
- * @param bytes of an apache.rocketmq.v2.Message
+ * @param ordinal the index of the message within its entry
+ * @param timestampMillis the entry's time, by the leader's clock
+ * @param topicId the destination topic
+ * @param until the condition that the message waits for; empty if it is enqueued immediately
+ * @param cause why the message is enqueued, if it was stored before or is part of an atomic send
+ * @param bytes the serialized {@code apache.rocketmq.v2.Message}
  */
 record Appearance(
         long logIndex,
@@ -27,12 +28,12 @@ record Appearance(
         Optional<Release.Cause> cause,
         ByteBuffer bytes) {
 
-    /** Under which it waits, if it does. */
+    /** Returns the ticket that identifies the message while it is pending. */
     long ticket() {
         return WaitingMessage.ticket(logIndex, ordinal);
     }
 
-    /** For those that remember many: a message may be large. */
+    /** Returns a copy without the message bytes, for callers that keep many occurrences in memory. */
     Appearance withoutBytes() {
         return new Appearance(
                 logIndex, term, ordinal, timestampMillis, topicId, queueId, until, cause, ByteBuffer.allocate(0));

@@ -3,7 +3,7 @@ package io.argosy.broker.log.search;
 import io.argosy.wire.batch.BytesHash;
 import java.nio.ByteBuffer;
 
-/** A set of hashes that may say yes by mistake, one time in some hundred, and never no. */
+/** A Bloom filter of 64-bit hashes, with a false positive rate of one in several hundred. */
 final class Bloom {
 
     private static final int BITS_PER_MARK = 12;
@@ -11,7 +11,7 @@ final class Bloom {
 
     private Bloom() {}
 
-    /** @param marks of which the first {@code count} count; may repeat */
+    /** Builds a filter from the first {@code count} hashes in {@code marks}, which may contain duplicates. */
     static ByteBuffer of(long[] marks, int count) {
         ByteBuffer bits = ByteBuffer.allocate(Math.max(8, (count * BITS_PER_MARK + 7) / 8));
         long size = bits.capacity() * 8L;
@@ -26,12 +26,16 @@ final class Bloom {
         return bits;
     }
 
-    /** Says yes to everything. */
+    /** Returns a filter that matches every hash. */
     static ByteBuffer all() {
         return ByteBuffer.allocate(8).putLong(0, -1);
     }
 
-    /** @param bits position to limit, as {@link #of} made them */
+    /**
+     * Returns whether the filter may contain the hash.
+     *
+     * @param bits a filter built by {@link #of}, from the buffer's position to its limit
+     */
     static boolean mayHave(ByteBuffer bits, long mark) {
         long size = bits.remaining() * 8L;
         long step = BytesHash.mix(mark) | 1;

@@ -23,13 +23,16 @@ import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
- * Finds messages in entries of the log.
+ * Extracts the messages that match a search from a log entry.
  *
- * @param topics compact batches don't name theirs
+ * @param topics resolves topic names, which compact batches do not store
  */
 record EntryMessages(Topics topics) {
 
-    /** Shows what of the entry is wanted, in order. Whether it came into its queue is another question. */
+    /**
+     * Passes the entry's matching messages to {@code found}, in order. It does not check whether they were actually
+     * enqueued.
+     */
     void find(Entry entry, Wanted wanted, Consumer<Appearance> found) {
         if (entry.type() != EntryType.COMMAND) {
             return;
@@ -90,7 +93,7 @@ record EntryMessages(Topics topics) {
                         found);
             }
             default -> {
-                // It brings no messages.
+                // Other commands contain no messages.
             }
         }
     }
@@ -133,9 +136,9 @@ record EntryMessages(Topics topics) {
     }
 
     /**
-     * Nothing of a batch whose topic is deleted, or whose bodies cannot be decompressed.
+     * Finds the matches in a compact batch. Finds none if the topic is deleted or the bodies cannot be decompressed.
      *
-     * @param firstOrdinal of the batch's first message in the entry
+     * @param firstOrdinal the ordinal of the batch's first message within the entry
      */
     private void compact(
             Entry entry,

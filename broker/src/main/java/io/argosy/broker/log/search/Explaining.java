@@ -29,7 +29,7 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 
-/** Tells the whole life of one message: what the log says of it, and how each consumer group stands to it now. */
+/** Builds the history of one message: its events in the log, and its current state in each consumer group. */
 public final class Explaining {
 
     private final MessageSearch messages;
@@ -39,8 +39,10 @@ public final class Explaining {
     private final InstantSource clock;
 
     /**
-     * @param wanted filters of the living consumers of a group, by group and topic; nothing where they are not known
-     * @param isLastAttempt by group and number of the attempt
+     * Creates the explainer.
+     *
+     * @param wanted returns the filters of live consumers by group and topic, or an empty set if they are unknown
+     * @param isLastAttempt tests whether an attempt number is the group's last delivery attempt
      */
     public Explaining(
             MessageSearch messages,
@@ -55,7 +57,11 @@ public final class Explaining {
         this.clock = clock;
     }
 
-    /** @param group tells of this one alone; empty for all */
+    /**
+     * Returns the history of the message with the given ID.
+     *
+     * @param group the only consumer group to include, or empty for all groups
+     */
     public Life life(String id, String group) {
         LifeStory story = new LifeStory(messages);
         story.tell(id);
@@ -84,8 +90,8 @@ public final class Explaining {
     }
 
     /**
-     * The log returns a message after its last attempt as after any other: only what follows tells that it does not
-     * come again.
+     * Marks the failures of last attempts. The log records them like any other failure, so only later events show that
+     * no redelivery follows.
      */
     private static List<Event> withLastAttempts(List<Event> events, List<Fate> fates) {
         Set<Reader> givenUp = new HashSet<>();
@@ -105,14 +111,14 @@ public final class Explaining {
 
     private Fate fate(String group, Place place, List<Event> events, ByteBuffer message) {
         Optional<QueueProgress> known = progress.copyOf(new QueueRef(group, place.topicId(), place.queueId()));
-        // One that no consumer heard of is as none.
+        // Ignore a lease whose delivery never reached a consumer.
         Optional<Lease> lease =
                 known.flatMap(queue -> queue.lease(place.offset())).filter(Lease::wasHeard);
         List<String> unwanted = unwantedBy(group, place, message);
         if (lease.isPresent() && !lease.get().isSkipped()) {
             Lease last = lease.get();
             boolean works = last.isInWork(clock.millis());
-            // A letter that fails stays a letter, and has no last attempt.
+            // A message in a dead-letter queue stays there when it fails, so it has no last attempt.
             boolean givenUp = !works
                     && !last.isStale()
                     && isLastAttempt.test(group, last.attempt())
@@ -134,7 +140,7 @@ public final class Explaining {
                 .filter(event -> event.group().equals(group) && event.place().equals(place))
                 .map(Event::what)
                 .toList();
-        // What the group did before it went back is no longer so.
+        // An offset reset invalidates everything that the group did with the message before.
         steps = steps.subList(steps.lastIndexOf(What.WENT_BACK) + 1, steps.size());
         State state = State.DONE;
         if (steps.contains(What.DEAD_LETTER)) {
@@ -151,14 +157,17 @@ public final class Explaining {
         return new Fate(group, place, state, 0, "", 0, filters, false);
     }
 
-    /** Acknowledged, skipped, or committed by a consumer that pulls. */
+    /** Returns whether the offset was acknowledged, skipped or committed by a pull consumer. */
     private static boolean isOver(QueueProgress queue, long offset) {
         return queue.isAcked(offset)
                 || queue.lease(offset).filter(Lease::isSkipped).isPresent()
                 || (queue.followsCommits() && queue.pullOffset().orElse(0) > offset);
     }
 
-    /** The filters of the group if none of them wants the message; nothing if one does, or none is known. */
+    /**
+     * Returns the group's filters if none of them matches the message. Returns an empty list if one matches or none is
+     * known.
+     */
     private List<String> unwantedBy(String group, Place place, ByteBuffer message) {
         Set<Filter> filters = new HashSet<>(wanted.apply(group, topicName(place)));
         progress.keptFilters(group, place.topicId()).forEach(kept -> parse(kept).ifPresent(filters::add));

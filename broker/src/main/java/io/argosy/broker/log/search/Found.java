@@ -4,12 +4,12 @@ import java.nio.ByteBuffer;
 import java.util.OptionalLong;
 
 /**
- * A message that is there now.
+ * A search result: a message that is currently stored.
  *
- * @param bytes of an apache.rocketmq.v2.Message
- * @param storedMillis when it came
- * @param offset in its queue; empty while it waits
- * @param dueMillis when it comes into its queue; empty if it is there, or waits for the end of its transaction
+ * @param bytes the serialized {@code apache.rocketmq.v2.Message}
+ * @param storedMillis the time when the message was stored
+ * @param offset the queue offset; empty while the message is pending
+ * @param dueMillis the delivery time of a delayed message; empty for an enqueued message or a half message
  */
 public record Found(
         ByteBuffer bytes, int topicId, int queueId, long storedMillis, OptionalLong offset, OptionalLong dueMillis) {}

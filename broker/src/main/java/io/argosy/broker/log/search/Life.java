@@ -6,13 +6,13 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * What happened to one message, and what has become of it.
+ * The history and current state of one message.
  *
- * @param message as it was sent; empty if there is none with the id
- * @param events in the order of the log
- * @param fates of each consumer group, at each place where the message is
- * @param whole whether all of the log was looked at; else events may be missing
- * @param readBytes of log
+ * @param message the message as it was sent; empty if no message has the ID
+ * @param events the events, in log order
+ * @param fates the state in each consumer group, for each queue position of the message
+ * @param whole whether the search covered the whole log; if not, events may be missing
+ * @param readBytes the number of log bytes read
  */
 public record Life(Optional<ByteBuffer> message, List<Event> events, List<Fate> fates, boolean whole, long readBytes) {
 
@@ -21,49 +21,52 @@ public record Life(Optional<ByteBuffer> message, List<Event> events, List<Fate> 
         fates = List.copyOf(fates);
     }
 
-    /** Where it is, or was. Offset -1: it is in no queue, or is deleted. */
+    /**
+     * A current or former queue position of the message. The offset is -1 if the message is not enqueued or was
+     * deleted.
+     */
     public record Place(int topicId, int queueId, long offset) {
 
         static final long NONE = -1;
     }
 
-    /** What can happen. */
+    /** The type of an event. */
     public enum What {
         STORED,
-        /** Its client sent it twice; it is stored once. */
+        /** The client sent a duplicate, which was not stored again. */
         SENT_AGAIN,
         WAITS_FOR_TIME,
         WAITS_FOR_COMMIT,
         CAME_DUE,
         COMMITTED,
-        /** Or its transaction was rolled back. */
+        /** The delayed message was recalled, or the transaction was rolled back. */
         WITHDRAWN,
         TAKEN,
-        /** Its consumer has more time. */
+        /** The consumer extended the invisible duration. */
         EXTENDED,
-        /** It can be taken again from some time on. */
+        /** The delivery attempt ended without an acknowledgement, and the message can be redelivered later. */
         RETURNED,
         ACKNOWLEDGED,
         DEAD_LETTER,
         SENT_BACK,
-        /** The group went back: it gets the message again. */
+        /** The group's offset was reset to an earlier position, so the group receives the message again. */
         WENT_BACK,
-        /** The group went on after it. */
+        /** The group skipped the message. */
         PASSED_OVER
     }
 
     /**
-     * One step.
+     * One event in the message's history.
      *
-     * @param millis the leader's clock
-     * @param place where the message was
-     * @param to where it went, if it became a dead letter or went back
-     * @param group whose step it is; empty if it is none's
-     * @param client that took the message
-     * @param untilMillis when it comes, or may be taken again; 0 if that does not apply
-     * @param failure what its consumer said of the attempt that failed; empty if it said nothing
-     * @param last no attempt follows the one that failed
-     * @param committedMillis by when a majority had it, if this replica knows that to within a second
+     * @param millis the event time, by the leader's clock
+     * @param place the message's queue position
+     * @param to the destination, if the message was dead-lettered or redriven
+     * @param group the consumer group, or empty if the event concerns none
+     * @param client the ID of the client that received the message
+     * @param untilMillis when the message is due or becomes visible again; 0 if not applicable
+     * @param failure the failure reason that the consumer reported, or empty
+     * @param last whether the failed attempt was the last one
+     * @param committedMillis when the entry was committed, if this replica knows that to within a second
      */
     public record Event(
             What what,
@@ -99,7 +102,7 @@ public record Life(Optional<ByteBuffer> message, List<Event> events, List<Fate> 
                     time);
         }
 
-        /** Of one that was returned: it does not come again. */
+        /** Returns a copy of this {@code RETURNED} event that is marked as the last attempt. */
         Event asLast() {
             return new Event(
                     what,
@@ -119,22 +122,24 @@ public record Life(Optional<ByteBuffer> message, List<Event> events, List<Fate> 
         }
     }
 
-    /** How a consumer group stands to it now. */
+    /** The current state of the message in a consumer group. */
     public enum State {
         UNREAD,
         IN_WORK,
-        /** It failed, and comes again. */
+        /** The previous attempt failed, and the message will be redelivered. */
         COMES_AGAIN,
         DONE,
-        /** No filter of the group wants it. */
+        /** None of the group's filters matches the message. */
         UNWANTED,
         PASSED_OVER,
         DEAD_LETTER
     }
 
     /**
-     * @param filters that were looked at, if none wants it
-     * @param last its last attempt has failed: it does not come again, but is on its way to the dead letters
+     * The current state of the message in one consumer group.
+     *
+     * @param filters the group's filters, if none of them matches
+     * @param last whether the last attempt has failed, so that the message is about to move to the dead-letter queue
      */
     public record Fate(
             String group,

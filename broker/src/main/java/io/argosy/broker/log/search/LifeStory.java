@@ -32,20 +32,23 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.LongStream;
 
-/** Collects what the log says of one message: first where it came up, then what consumer groups did with it there. */
+/**
+ * Collects the events of one message from the log: first the entries that contain the message, then what consumer
+ * groups did with it.
+ */
 final class LifeStory {
 
     private static final int EVENTS_MAX = 2000;
 
-    /** A proof that came later does not tell when an entry was committed. */
+    /** The maximum delay between an entry and the evidence of its commit. Later evidence is too imprecise to report. */
     private static final long PROOF_MILLIS_MAX = 1000;
 
-    /** After these a group has nothing to do with a message, unless it goes back. */
+    /** The events after which a group is finished with a message, unless its offset is reset. */
     private static final Set<What> DONE = EnumSet.of(What.ACKNOWLEDGED, What.PASSED_OVER, What.DEAD_LETTER);
 
     private static final Lease NO_LEASE = new Lease(0, 0, 0, "", 0, false);
 
-    /** A consumer group at one place. */
+    /** A consumer group and one queue position of the message. */
     record Reader(String group, Place place) {}
 
     private final MessageSearch messages;
@@ -53,12 +56,12 @@ final class LifeStory {
     private final List<Event> events = new ArrayList<>();
     private final Set<Place> places = new HashSet<>();
     private final Map<Place, String> targetGroups = new HashMap<>();
-    /** By the ticket of what waits. */
+    /** The occurrences in which the message became pending, by ticket. */
     private final Map<Long, Appearance> waiting = new HashMap<>();
 
     private final Map<Reader, Lease> leases = new HashMap<>();
 
-    /** The last entry in which an operator moved the group. */
+    /** The index of the last entry in which an operator changed the group's offset. */
     private final Map<Reader, Long> moves = new HashMap<>();
 
     private final MessageScan scan = new MessageScan();
@@ -87,7 +90,7 @@ final class LifeStory {
         return search.scan().bytes();
     }
 
-    /** In the order of the log. */
+    /** Returns the events in log order. */
     List<Event> events() {
         return events.stream()
                 .sorted(Comparator.comparing(Event::logIndex))
@@ -96,9 +99,9 @@ final class LifeStory {
     }
 
     /**
-     * The commit lies between the time of the entry and its first proof: that this replica saw it applied, or a
-     * hand-out, since consumers get only what a majority has. A replica that was away, or has forgotten older moments,
-     * has a proof that is minutes late.
+     * Sets the event's commit time from the earliest evidence: this replica applied the entry, or the message was
+     * delivered, which happens only after a commit. Late evidence is ignored, because it can be minutes off on a
+     * replica that was down.
      */
     private Event withProof(Event event) {
         LongStream taken = events.stream()
@@ -112,7 +115,8 @@ final class LifeStory {
 
     void tell(String id) {
         long last = messages.applied();
-        // If its client's clock was wrong, it came before the time that is in its id.
+        // If the client's clock was wrong, the message was stored before the time in its ID, so fall back to the whole
+        // log.
         for (Position from : List.of(Position.before(messages.madeAround(id)), MessageSearch.ORIGIN)) {
             if (message.isEmpty()) {
                 whole = messages.visit(search, Wanted.id(id), from, Position.after(last), this::appeared)
@@ -136,12 +140,15 @@ final class LifeStory {
         whole &= events.size() < EVENTS_MAX && search.scan().damaged() == 0;
     }
 
-    /** Whether the consumer group receives the copy at this position, which may have been redriven to another group. */
+    /**
+     * Returns whether the consumer group receives the copy at this position, which may have been redriven to another
+     * group.
+     */
     boolean isFor(String group, Place place) {
         return targetGroups.getOrDefault(place, group).equals(group);
     }
 
-    // ---- where the message came up
+    // Pass 1: the entries that contain the message.
 
     private boolean appeared(Appearance appearance) {
         boolean repeated = !events.isEmpty()
@@ -181,8 +188,8 @@ final class LifeStory {
     }
 
     /**
-     * Messages with a cause come only if it still holds when the entry is applied. Not known of those that may have
-     * been deleted since.
+     * Returns whether a conditional enqueue was rejected because its condition no longer held when the entry was
+     * applied. Returns false if the message may have been deleted since.
      */
     private boolean wasRefused(int topicId, int queueId, long logIndex, int ordinal) {
         QueueIndex queues = messages.stored().queues();
@@ -268,7 +275,7 @@ final class LifeStory {
         return StandardCharsets.UTF_8.decode(bytes.slice(position, length)).toString();
     }
 
-    // ---- what consumer groups did with it, and who withdrew it
+    // Pass 2: consumption events, recalls and rollbacks.
 
     private void happened(Entry entry) {
         if (entry.type() != EntryType.COMMAND) {
@@ -303,7 +310,7 @@ final class LifeStory {
                 }
             }
             default -> {
-                // It says nothing of messages that are there.
+                // Other commands do not affect stored messages.
             }
         }
     }
@@ -323,7 +330,8 @@ final class LifeStory {
         } else if (change instanceof ProgressChange.Acked acked) {
             if (offset >= acked.first() && offset < acked.first() + acked.count()) {
                 Lease lease = leases.remove(reader);
-                // Without a hand-out filters did not want it; and a move of the group is no acknowledgement either.
+                // An acknowledgement without a delivery means that filters skipped the message. An offset change also
+                // counts as a skip.
                 if (lease == null || moves.getOrDefault(reader, 0L) == entry.index()) {
                     passedOver(entry, reader);
                 } else {
@@ -348,9 +356,10 @@ final class LifeStory {
         }
     }
 
-    /** Does not concern the message if the group was done with it. */
+    /** Records that the group skipped the message, unless the group had already finished with it. */
     private void passedOver(Entry entry, Reader reader) {
-        // Where messages come in order, one move goes back to the first one that is in work, and on from there.
+        // In a FIFO queue, one skip first moves back to the oldest in-flight message and then forward, so drop that
+        // reset event.
         events.removeIf(event ->
                 event.logIndex() == entry.index() && event.what() == What.WENT_BACK && reader.equals(readerOf(event)));
         if (lastStep(entry, reader).filter(DONE::contains).isEmpty()) {
@@ -358,7 +367,7 @@ final class LifeStory {
         }
     }
 
-    /** What the group did with the message before the entry ended; empty if it never had it. */
+    /** Returns the group's last event for the message up to and including the entry, or empty if there is none. */
     private Optional<What> lastStep(Entry entry, Reader reader) {
         return events.stream()
                 .filter(event -> event.logIndex() <= entry.index() && reader.equals(readerOf(event)))
@@ -379,7 +388,7 @@ final class LifeStory {
                 || (before == null
                         && lease.clientId().isEmpty()
                         && lease.failure().isEmpty())) {
-            return; // No consumer has it.
+            return; // No consumer holds the message.
         }
         boolean same = before != null
                 && before.attempt() == lease.attempt()
@@ -387,7 +396,7 @@ final class LifeStory {
         if (same
                 && (before.visibleAtMillis() == lease.visibleAtMillis()
                         || lease.clientId().isEmpty())) {
-            return; // It became known that the answer arrived, or the message is kept from consumers while it is moved.
+            return; // The entry only confirms a delivery, or hides the message from consumers while it is moved.
         }
         What what = lease.clientId().isEmpty() || lease.visibleAtMillis() <= Command.timestampMillisOf(entry.payload())
                 ? What.RETURNED

@@ -22,23 +22,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the filters of a replica's log, on a thread of its own that gives way to all others.
+ * Builds the Bloom filters of the search index on its own low-priority thread.
  *
- * <p>While the log is written at a high rate, new entries are not in the page cache, and an indexer that reads them from
- * disk would never catch up. It then indexes only entries in the tail cache, and fills the gaps when the rate falls.
- * Searches read the log where no filter exists.
+ * <p>While the log is written at a high rate, new entries are not in the page cache, and an indexer that reads them
+ * from disk would never catch up. It then indexes only entries in the tail cache, and fills the gaps when the rate
+ * falls. Searches read the log where no filter exists.
  */
 public final class LogIndexer implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(LogIndexer.class);
 
-    /** Of log with one filter. */
+    /** The amount of log that one Bloom filter covers. */
     static final long PART_BYTES = 8 << 20;
 
-    /** How long it rests if there is nothing new, and after a part that it had to read from the disk. */
+    /** The pause when there are no new entries, and after indexing a range that had to be read from disk. */
     private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** At a high write rate, entries stay in the tail cache for about 100 ms. */
+    /** The pause at a high write rate, when entries stay in the tail cache for only about 100 ms. */
     private static final long BUSY_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private static final long REST_AFTER_TROUBLE_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -53,7 +53,7 @@ public final class LogIndexer implements AutoCloseable {
     private final Moments moments = new Moments();
     private volatile boolean closed;
 
-    // Of its thread: the part that is being made.
+    // The log range that is being indexed. Confined to the indexer thread.
     private long from = 1;
     private long next = 1;
     private long bytes;
@@ -61,7 +61,10 @@ public final class LogIndexer implements AutoCloseable {
     private long lastMillis;
     private long[] marks = new long[1 << 12];
     private int count;
-    /** An entry of the part could not be read here; its peers may repair it, and then searches must look there. */
+    /**
+     * Whether an entry of the range was unreadable. Other replicas may repair it, so the range's filter must match
+     * every search.
+     */
     private boolean damaged;
 
     private long noted = -1;
@@ -70,10 +73,10 @@ public final class LogIndexer implements AutoCloseable {
 
     private long seenLogBytes = Long.MAX_VALUE;
     private boolean busy;
-    /** Gaps below this index wait until the write rate falls; 0 if the indexer has skipped nothing. */
+    /** The index below which gaps are left until the write rate falls; 0 if the indexer has skipped nothing. */
     private long skippedTo;
 
-    @SuppressWarnings("ThreadPriorityCheck") // Only a hint: nothing depends on it.
+    @SuppressWarnings("ThreadPriorityCheck") // The priority is only a hint, and nothing depends on it.
     private LogIndexer(
             RaftNode node,
             MessageLog messageLog,
@@ -92,14 +95,20 @@ public final class LogIndexer implements AutoCloseable {
         thread.setPriority(Thread.MIN_PRIORITY);
     }
 
-    /** @param folder whose files may be deleted while the broker is down */
+    /**
+     * Starts the indexer thread.
+     *
+     * @param folder the directory of the index files, which may be deleted while the broker is stopped
+     */
     public static LogIndexer start(RaftNode node, MessageLog messageLog, InstantSource clock, Disk disk, Path folder) {
         return start(node, messageLog, clock, disk, folder, PART_BYTES, new WriteRate(System::nanoTime)::isHighAfter);
     }
 
     /**
-     * @param partBytes of log with one filter
-     * @param isBusyAfter as {@link WriteRate#isHighAfter}
+     * Starts the indexer thread with custom parameters.
+     *
+     * @param partBytes the amount of log that one filter covers
+     * @param isBusyAfter detects a high write rate, like {@link WriteRate#isHighAfter}
      */
     static LogIndexer start(
             RaftNode node,
@@ -119,7 +128,7 @@ public final class LogIndexer implements AutoCloseable {
         return files;
     }
 
-    /** By when the entry was committed, as far as this replica saw it; empty if nothing tells. */
+    /** Returns the earliest time at which this replica saw the entry committed, or empty if that is unknown. */
     OptionalLong committedBy(long index) {
         OptionalLong open = moments.of(index);
         Map.Entry<Long, Part> part = files.parts().floorEntry(index);
@@ -151,14 +160,14 @@ public final class LogIndexer implements AutoCloseable {
         }
     }
 
-    /** Returns whether there is more to do at once. */
+    /** Indexes the next entries, and returns whether to continue without a pause. */
     private boolean work() throws IOException {
         RaftStatus status = node.status();
         long applied = status.appliedIndex();
         busy = isBusyAfter.test(Math.max(0, status.logBytes() - seenLogBytes));
         seenLogBytes = status.logBytes();
         if (noted < 0) {
-            // What is there at the start was committed at some time before.
+            // Entries that exist at startup were committed at an unknown earlier time.
             noted = Math.max(applied, node.status().lastIndex());
             moments.begin(noted);
         } else if (applied > noted) {
@@ -177,7 +186,7 @@ public final class LogIndexer implements AutoCloseable {
         if (oldest != null && oldest.getValue().to() < first) {
             files.trim(first);
         }
-        // To step over all parts takes long: that is done only if some are gone, or older log came in front.
+        // Searching all ranges for gaps is slow, so do it only if ranges were removed or older entries were backfilled.
         long removed = files.removals();
         boolean all = removed != removals || first > from || first < knownFirst;
         removals = removed;
@@ -198,7 +207,7 @@ public final class LogIndexer implements AutoCloseable {
         });
         damaged |= scan.damaged() > 0;
         if (whole) {
-            next = end + 1; // Also if the last ones are damaged.
+            next = end + 1; // Advance even if the last entries were corrupt.
         }
         if (bytes >= partBytes || (following != null && next > end)) {
             close(next - 1);
@@ -207,7 +216,7 @@ public final class LogIndexer implements AutoCloseable {
         return false;
     }
 
-    /** The first entry from there on that no part has. */
+    /** Returns the first index at or after {@code first} that no filter covers. */
     private long firstGap(long first) {
         long gap = Math.max(1, first);
         Map.Entry<Long, Part> part = files.parts().floorEntry(gap);
@@ -218,7 +227,7 @@ public final class LogIndexer implements AutoCloseable {
         return gap;
     }
 
-    /** Keeps the filter of the entries that were indexed so far. */
+    /** Writes the filter of the entries indexed so far, and starts a new range at the index. */
     private void continueAt(long index) throws IOException {
         if (next > from) {
             close(next - 1);
@@ -267,7 +276,7 @@ public final class LogIndexer implements AutoCloseable {
                 damaged ? Bloom.all() : Bloom.of(marks, distinct),
                 moments.encode(from, to));
         if (skippedTo == 0) {
-            moments.forget(to); // Otherwise the gaps still need their times.
+            moments.forget(to); // Keep the commit times while gaps remain, because the gaps still need them.
         }
         begin(to + 1);
     }

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** Reads entries one after the other, and counts what it reads. Waits for the disk. Not thread-safe. */
+/** Reads log entries sequentially and counts the bytes read. Blocks on disk I/O. Not thread-safe. */
 final class LogScan {
 
     private static final int READ_BYTES = 1 << 20;
@@ -22,25 +22,25 @@ final class LogScan {
         this.log = log;
     }
 
-    /** Of all entries that were looked at. */
+    /** Returns the total size of the visited entries. */
     long bytes() {
         return bytes;
     }
 
-    /** Of those that were in no cache of this process. */
+    /** Returns the number of bytes read from disk instead of the tail cache. */
     long diskBytes() {
         return diskBytes;
     }
 
-    /** How many entries could not be read. */
+    /** Returns the number of corrupt entries that were skipped. */
     long damaged() {
         return damaged;
     }
 
     /**
-     * Visits entries in [from, to] until the visitor has seen enough. Those that are damaged here are left out.
+     * Visits the entries in [from, to] until the visitor returns false. Skips corrupt entries.
      *
-     * @return whether it came to the end
+     * @return whether the scan reached the end of the range
      */
     boolean visit(long from, long to, Predicate<Entry> visitor) {
         long index = Math.max(from, log.firstIndex());

@@ -9,24 +9,24 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/** Goes through the log part by part, and leaves out those that cannot have what is looked for. Not thread-safe. */
+/** Scans the log range by range, skipping the ranges whose Bloom filter excludes a match. Not thread-safe. */
 final class LogSearch {
 
-    /** Where there is no filter, so many entries are looked at as one part: few at first, as each may be large. */
+    /** The initial number of entries per step where no filter exists. It starts small, because entries may be large. */
     private static final int STRIDE_MIN = 64;
 
     private static final int STRIDE_MAX = 4096;
     private static final long STRIDE_BYTES = 1 << 20;
 
-    /** Of messages that are held to be shown from the last to the first: what one page may have. */
+    /** The maximum number of messages buffered to return them newest first: one page. */
     private static final int HELD_MAX = 1000;
 
     private static final long HELD_BYTES_MAX = PageOfMessages.BYTES_MAX;
 
     /**
-     * Entries, from the first to the last one.
+     * An inclusive range of log indexes.
      *
-     * @param part whose filter tells of them; empty if there is none
+     * @param part the indexed range whose filter covers these entries; empty if there is none
      */
     private record Span(long from, long to, Optional<Part> part) {}
 
@@ -35,7 +35,11 @@ final class LogSearch {
     private final BooleanSupplier over;
     private int stride = STRIDE_MIN;
 
-    /** @param over time is up, or enough was read */
+    /**
+     * Creates a search.
+     *
+     * @param over tests whether the time or byte budget is exhausted
+     */
     LogSearch(LogIndexer index, MessageLog log, Predicate<LogScan> over) {
         this.index = index;
         this.scan = new LogScan(log);
@@ -46,20 +50,20 @@ final class LogSearch {
         return scan;
     }
 
-    /** Whether time is up, or enough was read. */
+    /** Returns whether the time or byte budget is exhausted. */
     boolean isOver() {
         return over.getAsBoolean();
     }
 
-    /** How the entries of a part are told from others. */
+    /** Tests from a range's Bloom filter whether the range may contain a match. */
     interface Sieve {
         boolean mayBeIn(PartFiles.Data part);
     }
 
     /**
-     * Visits entries in [from, to] that may have what the sieve looks for, in their order.
+     * Visits the entries in [from, to] in order, skipping the ranges that {@code sieve} excludes.
      *
-     * @return where to go on if time was up; empty if all were visited, or the visitor has seen enough
+     * @return the index at which to resume if the budget ran out; empty if the scan finished or the visitor stopped it
      */
     Optional<Long> entries(long from, long to, Sieve sieve, Predicate<Entry> visitor) {
         long at = from;
@@ -77,11 +81,10 @@ final class LogSearch {
     }
 
     /**
-     * Visits wanted messages between two positions, from the first to the second: the newest come first if that one is
-     * the lower.
+     * Visits the matching messages between two positions, newest first if {@code to} is lower than {@code from}.
      *
-     * @param visitor returns false when it has seen enough
-     * @return where to go on if time was up
+     * @param visitor returns false to stop the search
+     * @return the position at which to resume if the budget ran out
      */
     Optional<Position> messages(
             EntryMessages messages, Wanted wanted, Position from, Position to, Predicate<Appearance> visitor) {
@@ -135,11 +138,11 @@ final class LogSearch {
         return Optional.empty();
     }
 
-    /** The last messages before a position, in their order; as many as there is room for, and at least one. */
+    /** A bounded buffer of the last matches before a position, in log order. It always keeps at least one match. */
     private static final class Newest {
         final Deque<Appearance> held = new ArrayDeque<>();
         long bytes;
-        /** Others come before them. */
+        /** Whether older matches were evicted from the buffer. */
         boolean left;
 
         void add(Appearance next) {

@@ -23,18 +23,18 @@ import java.util.Set;
 import java.util.function.LongConsumer;
 
 /**
- * What an entry of the log can be found by, as hashes: ids and keys of its messages, and the places in queues whose
- * messages a consumer group took or was done with. Equal hashes prove nothing.
+ * Computes the hashes under which a log entry is indexed: the IDs and keys of its messages, and the queue positions
+ * that it delivers or acknowledges. Hashes can collide, so callers must verify each match.
  */
 final class Marks {
 
-    /** Places that are marked as one. */
+    /** The number of low offset bits that are ignored, so that 256 consecutive offsets share one hash. */
     private static final int BLOCK_BITS = 8;
 
-    /** A change of more blocks counts as one of the whole queue. */
+    /** A change that spans more offset blocks than this is indexed under the hash of the whole queue. */
     private static final int BLOCKS_MAX = 64;
 
-    // One for each kind of mark.
+    // A separate seed for each kind of hash.
     private static final long ID = 0x6d1f4c2ab5e80397L;
     private static final long BATCH = 0x27b1c8f06e9d3a54L;
     private static final long KEY = 0x59a3e7d10c48b62fL;
@@ -44,7 +44,9 @@ final class Marks {
 
     private Marks() {}
 
-    /** What a message with the id may be found by: it was sent alone, or in a compact batch. */
+    /**
+     * Returns the hashes under which the message may be indexed: as a single message, or as part of a compact batch.
+     */
     static Set<Long> ofId(String messageId) {
         long alone = BytesHash.hash(messageId, ID);
         if (messageId.length() != MessageIds.LENGTH || !messageId.matches("01[0-9A-F]{32}")) {
@@ -61,12 +63,15 @@ final class Marks {
         return BytesHash.mix(BytesHash.mix(BATCH ^ producer) ^ idSeconds);
     }
 
-    /** The same in all topics: a filter that is asked once for each of a thousand topics always says yes. */
+    /**
+     * Returns the hash of a message key. It excludes the topic, because probing once for each of a thousand topics
+     * would always give a false positive.
+     */
     static long ofKey(String key) {
         return BytesHash.hash(key, KEY);
     }
 
-    /** As filters of the first format have it. */
+    /** Returns the per-topic hash of a key, as used by the first index format. */
     static long ofKeyInTopic(int topicId, String key) {
         return BytesHash.hash(key, KEY ^ topicId);
     }
@@ -79,17 +84,17 @@ final class Marks {
         return BytesHash.mix(TICKET ^ ticket);
     }
 
-    /** What some consumer group did with the message there. */
+    /** Returns the hash for consumption events at the queue offset, in any consumer group. */
     static long ofPlace(int topicId, int queueId, long offset) {
         return BytesHash.mix(ofQueue(topicId, queueId) ^ PLACE ^ (offset >>> BLOCK_BITS));
     }
 
-    /** That a consumer group went elsewhere in the queue. */
+    /** Returns the hash for events that affect a whole queue, such as an offset reset. */
     static long ofQueue(int topicId, int queueId) {
         return BytesHash.mix(QUEUE ^ ((long) topicId << 32 | queueId));
     }
 
-    /** Shows all of an entry, some more than once. */
+    /** Passes all hashes of the entry to {@code marks}, possibly with duplicates. */
     static void of(Entry entry, LongConsumer marks) {
         if (entry.type() != EntryType.COMMAND) {
             return;
@@ -106,7 +111,7 @@ final class Marks {
             case WITHDRAW -> marks.accept(ofTicket(Withdraw.decode(payload).ticket()));
             case CONSUME -> ConsumeCommand.decode(payload).changes().forEach(change -> of(change, marks));
             default -> {
-                // Of topics, groups and the log itself.
+                // Commands about topics, groups or the log itself are not indexed.
             }
         }
     }

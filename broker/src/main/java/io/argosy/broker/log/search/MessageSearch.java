@@ -20,32 +20,35 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
-/** Finds messages that this replica has. Waits for the disk; bounded: a page says where the next one begins. */
+/**
+ * Searches this replica's messages by ID, key or topic. Searches block on disk I/O. Each page has a time and byte
+ * budget, and contains a token for the next page.
+ */
 public final class MessageSearch {
 
-    /** Of log that one page reads. */
+    /** The maximum number of log bytes that one page reads. */
     private static final long BYTES_MAX = 256L << 20;
 
     private static final Duration TIME_MAX = Duration.ofSeconds(2);
 
-    /** Before all that ever came. */
+    /** The position before the first message ever stored. */
     static final Position ORIGIN = Position.before(0);
 
-    /** Of the time for which a caller waits, what is left for the way of the answer. */
+    /** One fifth of the caller's remaining deadline is reserved for sending the response. */
     private static final int ANSWER_PARTS = 5;
 
     private static final Duration LIFE_TIME_DEFAULT = Duration.ofSeconds(8);
 
-    /** So much clocks of clients may differ: an id has the second in which it was made. */
+    /** The allowed skew of client clocks, for searches that use the creation time in a message ID. */
     private static final long CLOCKS_MILLIS = Duration.ofMinutes(5).toMillis();
 
     /**
-     * Some of what was found.
+     * One page of search results.
      *
-     * @param next where to go on; empty if nothing more is there
-     * @param readBytes of log
-     * @param diskBytes of these, what was in no cache of the broker
-     * @param end from where on messages were not there yet
+     * @param next the token of the next page; empty after the last page
+     * @param readBytes the number of log bytes read
+     * @param diskBytes the part of {@code readBytes} that was not in the broker's cache
+     * @param end the token of the log's end at the time of the search, from which a caller can poll for new messages
      */
     public record Page(List<Found> messages, String next, long readBytes, long diskBytes, String end) {
         public Page {
@@ -53,7 +56,7 @@ public final class MessageSearch {
         }
     }
 
-    /** What this replica has. */
+    /** The stored state that a search reads. */
     public record Stored(Topics topics, QueueIndex queues, QueueReader reader, WaitingMessages waiting) {}
 
     private final LogIndexer index;
@@ -76,7 +79,11 @@ public final class MessageSearch {
         this.topicPages = new TopicPages(stored.queues, stored.reader);
     }
 
-    /** @throws IllegalArgumentException if {@code next} is of no page */
+    /**
+     * Returns one page of the messages that match the query.
+     *
+     * @throws IllegalArgumentException if the query's continuation token is invalid
+     */
     public Page find(Query query) {
         Optional<Position> next = query.next().isEmpty() ? Optional.empty() : Position.parse(query.next());
         if (next.isEmpty() && !query.next().isEmpty()) {
@@ -84,7 +91,7 @@ public final class MessageSearch {
                     "'" + query.next() + "' is not a valid position to continue the search from");
         }
         Position end = Position.after(applied());
-        // A replica that started just now may be behind what another one, or itself, showed before.
+        // A replica that just started may be behind the position that an earlier page returned.
         boolean isAhead = next.filter(at -> at.compareTo(end) > 0).isPresent();
         Page page = find(query, isAhead ? Optional.of(end) : next, end);
         Position after = isAhead && !query.newestFirst() ? next.get() : end;
@@ -108,8 +115,8 @@ public final class MessageSearch {
     }
 
     /**
-     * What has the id and came after it was made; if there is nothing, what came before: its client's clock may be
-     * wrong.
+     * Searches by ID, starting at the creation time in the ID. If nothing is found, searches earlier entries, because
+     * the client's clock may be wrong.
      */
     private Page ofId(Query query, Optional<Position> next, Position end) {
         LogSearch search = search();
@@ -127,11 +134,11 @@ public final class MessageSearch {
     }
 
     /**
-     * Visits wanted messages of the log, and those that wait and are older than the log, between two positions, from
-     * the first to the second.
+     * Visits the matching messages between two positions, in either direction. This includes pending messages whose log
+     * entries were trimmed.
      *
-     * @param visitor returns false when it has seen enough
-     * @return where to go on if time was up
+     * @param visitor returns false to stop the search
+     * @return the position at which to resume if the budget ran out
      */
     Optional<Position> visit(
             LogSearch search, Wanted wanted, Position from, Position to, Predicate<Appearance> visitor) {
@@ -147,7 +154,7 @@ public final class MessageSearch {
             Position begin = inLog ? later(from, border) : earlier(from, border);
             Position end = inLog ? later(to, border) : earlier(to, border);
             if (begin.equals(end) || (!inLog && first == 1)) {
-                continue; // If the log has its first entry, nothing is older.
+                continue; // If the log was never trimmed, no pending message is older than the log.
             }
             Optional<Position> rest = inLog
                     ? search.messages(messages, wanted, begin, end, noting)
@@ -167,10 +174,7 @@ public final class MessageSearch {
         return one.compareTo(other) <= 0 ? one : other;
     }
 
-    /**
-     * The entry after which a message with the id must have come, if its client's clock was right: the time is in the
-     * id.
-     */
+    /** Returns the earliest log index that can contain the message, judging by the creation time in its ID. */
     long madeAround(String id) {
         return id.matches("01[0-9A-F]{32}")
                 ? Math.min(
@@ -206,7 +210,10 @@ public final class MessageSearch {
         return page.end(rest, search.scan().bytes(), search.scan().diskBytes());
     }
 
-    /** As it is now; empty if it was sent twice and is stored once, does not wait any more, or is deleted. */
+    /**
+     * Returns the message's current state, or empty if this occurrence was a duplicate, is no longer pending, or was
+     * deleted.
+     */
     private Optional<Found> present(Appearance appearance) {
         if (appearance.until().isPresent()) {
             return stored.waiting
@@ -234,14 +241,14 @@ public final class MessageSearch {
                 dueMillis);
     }
 
-    // ---- for the life of a message, too
+    // Methods that are also used to build message histories.
 
-    /** With the bounds of one page. */
+    /** Creates a search with the time and byte budget of one page. */
     private LogSearch search() {
         return search(TIME_MAX.toNanos(), BYTES_MAX);
     }
 
-    /** With as much time as the caller has: a life cannot be told in pages. */
+    /** Creates a search that may use most of the caller's deadline, because a message history cannot be paged. */
     LogSearch patientSearch() {
         Deadline deadline = Context.current().getDeadline();
         long nanos = deadline == null ? LIFE_TIME_DEFAULT.toNanos() : deadline.timeRemaining(TimeUnit.NANOSECONDS);
@@ -265,7 +272,7 @@ public final class MessageSearch {
         return index;
     }
 
-    /** Log index of the first entry that is there. */
+    /** Returns the index of the first retained log entry. */
     long first() {
         return Math.max(1, log.firstIndex());
     }
@@ -274,7 +281,9 @@ public final class MessageSearch {
         return node.status().appliedIndex();
     }
 
-    /** The first entry that may be from that time; the one after the last if there is none. */
+    /**
+     * Returns the index of the first entry at or after the given time, or the applied index plus 1 if there is none.
+     */
     private long entryAt(long millis) {
         long low = first();
         long high = applied() + 1;

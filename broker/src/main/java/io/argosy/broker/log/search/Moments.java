@@ -4,28 +4,30 @@ import java.nio.ByteBuffer;
 import java.util.OptionalLong;
 
 /**
- * By when entries of the log were known to be committed: pairs of log index and time. After too many every second one
- * is dropped. Thread-safe.
+ * Records when log entries were seen committed, as pairs of log index and time. When it is full, every second pair is
+ * dropped. Thread-safe.
  */
 final class Moments {
 
     private static final int MAX = 1024;
 
-    /** Stands where a time would. */
+    /** The encoded value of an unknown time. */
     private static final long UNKNOWN = 0;
 
     private final long[] indexes = new long[MAX];
     private final long[] times = new long[MAX];
     private int count;
-    /** Of entries up to there no time is known. */
+    /** The index up to which commit times are unknown. */
     private long unknownUpTo;
 
-    /** When the entries up to the index were committed is not known. */
+    /** Marks the commit times of the entries up to the index as unknown. */
     synchronized void begin(long index) {
         unknownUpTo = Math.max(unknownUpTo, index);
     }
 
-    /** All entries up to the index were committed by then; indexes and times only rise. */
+    /**
+     * Records that all entries up to the index were committed by the given time. Indexes and times must not decrease.
+     */
     synchronized void add(long index, long millis) {
         if (count == MAX) {
             for (int i = 1; i < MAX; i += 2) {
@@ -39,7 +41,7 @@ final class Moments {
         count++;
     }
 
-    /** The earliest time that proves it; empty if none does. */
+    /** Returns the earliest recorded time at which the entry was committed, or empty if there is none. */
     synchronized OptionalLong of(long index) {
         for (int i = 0; index > unknownUpTo && i < count; i++) {
             if (indexes[i] >= index) {
@@ -49,7 +51,7 @@ final class Moments {
         return OptionalLong.empty();
     }
 
-    /** What tells of entries up to the index only is needed no longer. */
+    /** Drops the pairs up to the given index. */
     synchronized void forget(long upToIndex) {
         begin(upToIndex);
         int kept = 0;
@@ -62,7 +64,7 @@ final class Moments {
         count = kept;
     }
 
-    /** What tells of these entries. */
+    /** Serializes the pairs that cover the entries in [fromIndex, toIndex]. */
     synchronized ByteBuffer encode(long fromIndex, long toIndex) {
         ByteBuffer bytes = ByteBuffer.allocate(16 * (count + 1));
         boolean last = false;
@@ -79,7 +81,11 @@ final class Moments {
         return bytes.flip();
     }
 
-    /** @param bytes position to limit, as {@link #encode} made them */
+    /**
+     * Looks up an entry's commit time in serialized pairs.
+     *
+     * @param bytes the output of {@link #encode}, from the buffer's position to its limit
+     */
     static OptionalLong in(ByteBuffer bytes, long index) {
         for (int at = bytes.position(); at + 16 <= bytes.limit(); at += 16) {
             if (bytes.getLong(at) >= index) {

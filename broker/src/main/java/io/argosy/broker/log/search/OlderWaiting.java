@@ -13,18 +13,18 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * Finds messages that wait for longer than the log is kept: only the state has them. Their positions are those that
- * they had in the log.
+ * Searches the pending messages whose log entries were trimmed, so that only the state store has them. They keep their
+ * original log positions.
  */
 record OlderWaiting(WaitingMessages waiting) {
 
     private static final int ORDINAL_BITS = 16;
 
     /**
-     * Visits wanted messages between two positions, from the first to the second.
+     * Visits the matching messages between two positions, in either direction.
      *
-     * @param visitor returns false when it has seen enough
-     * @return where to go on if time was up
+     * @param visitor returns false to stop the search
+     * @return the position at which to resume if the budget ran out
      */
     Optional<Position> messages(
             Wanted wanted, Position from, Position to, BooleanSupplier over, Predicate<Appearance> visitor) {
@@ -47,12 +47,12 @@ record OlderWaiting(WaitingMessages waiting) {
         return isLeft[0] ? Optional.of(position(last[0])) : Optional.empty();
     }
 
-    /** The lowest one after the position. */
+    /** Returns the lowest ticket after the position. */
     private static long ticketAfter(Position position) {
         return WaitingMessage.ticket(position.logIndex(), 0) + Math.min(position.ordinal() + 1, 1 << ORDINAL_BITS);
     }
 
-    /** The lowest one that is not before the position. */
+    /** Returns the lowest ticket at or after the position. */
     private static long ticketFrom(Position position) {
         return WaitingMessage.ticket(position.logIndex(), 0) + Math.max(position.ordinal(), 0);
     }
@@ -76,7 +76,9 @@ record OlderWaiting(WaitingMessages waiting) {
                 message.bytes());
     }
 
-    /** The state does not say when it came; its client says when it was made. */
+    /**
+     * Returns the client's creation timestamp, as a substitute for the store time, which the state store does not keep.
+     */
     private static long bornMillis(ByteBuffer bytes) {
         try {
             Timestamp born =

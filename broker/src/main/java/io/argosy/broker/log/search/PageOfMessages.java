@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Takes what a search finds until there is enough for one answer. */
+/** Collects search results until a page is full. */
 final class PageOfMessages {
 
-    /** There may be one message more. */
+    /** The size limit of a page. The last message may exceed it. */
     static final long BYTES_MAX = 8 << 20;
 
     private final Query query;
@@ -29,7 +29,7 @@ final class PageOfMessages {
         return found.isEmpty();
     }
 
-    /** Takes the message if it came in the time that is asked for, and the filter wants it. */
+    /** Adds the message if it is within the query's time range and matches the query's filter. */
     void add(Found message, Position position) {
         last = Optional.of(position);
         if (message.storedMillis() >= query.fromMillis()
@@ -41,7 +41,11 @@ final class PageOfMessages {
         }
     }
 
-    /** @param rest where to go on if the search was broken off before the page was full */
+    /**
+     * Builds the page.
+     *
+     * @param rest the position at which to resume, if the search stopped before the page was full
+     */
     MessageSearch.Page end(Optional<Position> rest, long readBytes, long diskBytes) {
         Optional<Position> next = isFull() ? last : rest;
         return new MessageSearch.Page(found, next.map(Position::toString).orElse(""), readBytes, diskBytes, "");

@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The filters on disk. Written by one thread, read by any. Nothing is synced: what a crash leaves half written is found
- * by its checksum and made again.
+ * Stores the Bloom filters of the search index on disk. One thread writes, and any thread reads. Files are not fsynced:
+ * checksums detect partial writes after a crash, and the indexer rebuilds those filters.
  */
 final class PartFiles implements AutoCloseable {
 
@@ -38,12 +38,12 @@ final class PartFiles implements AutoCloseable {
     private static final int HEAD_BYTES = 60;
     private static final int HEAD_CRC_AT = 56;
 
-    /** Filters are deleted a file at a time. */
+    /** The maximum number of filters in one file, which is the unit of deletion. */
     private static final int PARTS_OF_FILE_MAX = 256;
 
     private static final String SUFFIX = ".filters";
 
-    /** One that is open for reading; the newest one also for writing. */
+    /** An open index file. Only the newest file is written to. */
     private static final class OpenFile {
         final Path path;
         final FileChannel channel;
@@ -66,14 +66,14 @@ final class PartFiles implements AutoCloseable {
     private final NavigableMap<Long, Part> parts = new ConcurrentSkipListMap<>();
     private volatile long removals;
     private long newest;
-    /** So that a file with a damaged end is not written to. */
+    /** Whether the next write starts a new file, so that nothing is appended after a possibly corrupt tail. */
     private boolean fresh = true;
 
     private PartFiles(Path folder) {
         this.folder = folder;
     }
 
-    /** Without what cannot be read: filters can be made again. */
+    /** Opens the index and skips unreadable files, whose filters can be rebuilt. */
     static PartFiles open(Disk disk, Path folder) {
         PartFiles all = new PartFiles(folder);
         List<Path> found = List.of();
@@ -113,7 +113,7 @@ final class PartFiles implements AutoCloseable {
         }
     }
 
-    /** Empty at the end, and where something else stands than a whole head. */
+    /** Reads a record header. Returns empty at the end of the file or if the header is invalid. */
     private static Optional<Part> head(OpenFile file, long number, long at) throws IOException {
         ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES);
         if (!readFully(file.channel, head, at)
@@ -142,17 +142,17 @@ final class PartFiles implements AutoCloseable {
         parts.put(part.from(), part);
     }
 
-    /** Differs after parts were removed. */
+    /** Returns a counter that changes whenever ranges are removed. */
     long removals() {
         return removals;
     }
 
-    /** By their first index. */
+    /** Returns the indexed ranges, by their first log index. */
     NavigableMap<Long, Part> parts() {
         return parts;
     }
 
-    /** @param part without its place */
+    /** Appends a range's filter and commit times to the newest file. The location in {@code part} is ignored. */
     synchronized void add(Part part, ByteBuffer filter, ByteBuffer moments) throws IOException {
         OpenFile file = files.get(newest);
         if (fresh || file == null || file.parts >= PARTS_OF_FILE_MAX) {
@@ -181,12 +181,12 @@ final class PartFiles implements AutoCloseable {
                 .putInt(place.crc());
         head.putInt(crc(head.slice(0, HEAD_CRC_AT))).flip();
         write(file.channel, data, place.position());
-        // Last: it says that the data is there.
+        // Write the header last, because it marks the data as present.
         write(file.channel, head, at);
         keep(file, new Part(part.from(), part.to(), part.firstMillis(), part.lastMillis(), part.logBytes(), place));
     }
 
-    /** Filter and moments; empty if they are damaged: then there is no such part any more. */
+    /** Reads a range's filter and commit times. If they are corrupt, removes the range and returns empty. */
     synchronized Optional<Data> data(Part part) {
         Part.Place place = part.place();
         ByteBuffer data = ByteBuffer.allocate(place.filterBytes() + place.momentsBytes());
@@ -212,7 +212,7 @@ final class PartFiles implements AutoCloseable {
         }
     }
 
-    /** What is kept for a part. */
+    /** The Bloom filter and commit times stored for one log range. */
     record Data(ByteBuffer filter, ByteBuffer moments, boolean keysByTopic) {
 
         boolean mayHaveAny(Collection<Long> marks) {
@@ -220,7 +220,7 @@ final class PartFiles implements AutoCloseable {
         }
     }
 
-    /** The log does not have what comes before the index. */
+    /** Deletes the filters of the ranges that end before the log's new first index. */
     synchronized void trim(long firstIndex) throws IOException {
         parts.headMap(firstIndex, false).values().removeIf(part -> part.to() < firstIndex);
         removals++;

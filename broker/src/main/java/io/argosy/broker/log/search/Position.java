@@ -2,7 +2,10 @@ package io.argosy.broker.log.search;
 
 import java.util.Optional;
 
-/** Where a search goes on: a message in the log, or a place between two. Written as {@code 123:4}. */
+/**
+ * A search position: a message in the log, or the boundary before or after an entry. Its text form is
+ * {@code logIndex:ordinal}, such as {@code 123:4}.
+ */
 record Position(long logIndex, int ordinal) implements Comparable<Position> {
 
     private static final int AFTER_ALL = 1 << 16;

@@ -4,16 +4,16 @@ import io.argosy.broker.state.filter.Filter;
 import java.util.Set;
 
 /**
- * What somebody looks for.
+ * The criteria of a message search.
  *
- * @param id of one message; else empty
- * @param topicIds where to look, unless there is an id; without a key, one topic
- * @param key empty for all messages of the topic
- * @param filter what else must hold
- * @param fromMillis the first time at which it may have come
- * @param toMillis the first time at which it may not
- * @param limit at most so many at once
- * @param next from the page before this one; empty at first
+ * @param id the message ID, or empty
+ * @param topicIds the topics to search unless an ID is given; exactly one topic if there is no key
+ * @param key the message key, or empty for all messages of the topic
+ * @param filter an additional tag or SQL filter
+ * @param fromMillis the start of the store time range, inclusive
+ * @param toMillis the end of the store time range, exclusive
+ * @param limit the maximum number of messages per page
+ * @param next the continuation token from the previous page; empty for the first page
  */
 public record Query(
         String id,
@@ -30,7 +30,7 @@ public record Query(
         topicIds = Set.copyOf(topicIds);
     }
 
-    /** Of a query for all messages of a topic. */
+    /** Returns the only topic of a query that has neither ID nor key. */
     int topicId() {
         return topicIds.iterator().next();
     }

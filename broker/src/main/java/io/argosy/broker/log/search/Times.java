@@ -5,12 +5,12 @@ import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
 import java.util.OptionalLong;
 
-/** When entries of the log were made. */
+/** Reads the timestamps of log entries. */
 final class Times {
 
     private Times() {}
 
-    /** By the clock of the leader; empty for those of Raft itself. */
+    /** Returns the time that the leader wrote into a command, or empty for a Raft-internal entry. */
     static OptionalLong of(Entry entry) {
         return entry.type() == EntryType.COMMAND
                 ? OptionalLong.of(Command.timestampMillisOf(entry.payload()))

@@ -17,14 +17,15 @@ import java.util.concurrent.CompletionException;
 import java.util.function.LongPredicate;
 
 /**
- * All messages of a topic in the order of the log, or backwards: its queues are read side by side, and nothing else.
+ * Pages through all messages of a topic in log order or in reverse. It merges the topic's queues and reads no other
+ * entries.
  */
 record TopicPages(QueueIndex queues, QueueReader reader) {
 
-    /** With a filter, so many messages of a run are looked at in one go. */
+    /** The number of messages read at once from a run when the query has a filter. */
     private static final int FILTERED_AT_ONCE = 1024;
 
-    /** The next messages of a queue, which follow each other in the log as well. */
+    /** The next run of a queue: messages that are consecutive in both the queue and the log. */
     private record Head(int queueId, MessageRun run) {
         Position first() {
             return new Position(run.logIndex(), run.firstOrdinal());
@@ -32,8 +33,10 @@ record TopicPages(QueueIndex queues, QueueReader reader) {
     }
 
     /**
-     * @param end what comes after it is left out
-     * @param over whether so many bytes were enough
+     * Returns one page of the topic's messages.
+     *
+     * @param end the position after which messages are excluded
+     * @param over tests, given the bytes read so far, whether the budget is exhausted
      */
     MessageSearch.Page page(Query query, int queueCount, Optional<Position> next, Position end, LongPredicate over) {
         PageOfMessages page = new PageOfMessages(query);
@@ -62,7 +65,7 @@ record TopicPages(QueueIndex queues, QueueReader reader) {
         return page.end(rest, bytes, 0);
     }
 
-    /** Where the queue goes on; after the run if nothing of it can be read here. */
+    /** Returns the offset at which the queue continues. Skips the whole run if none of it was readable. */
     private static long following(MessageRun run, List<StoredMessage> read, boolean newestFirst) {
         if (read.isEmpty()) {
             return newestFirst ? run.baseOffset() : run.endOffset();
@@ -90,7 +93,7 @@ record TopicPages(QueueIndex queues, QueueReader reader) {
         return new Position(first.logIndex(), newestFirst ? first.ordinal() + head.run.count() : first.ordinal() - 1);
     }
 
-    /** Of a long run only as many as may be needed. */
+    /** Shortens a long run to the number of messages that the page may need. */
     private static MessageRun few(MessageRun run, Query query) {
         int most = query.filter().isAll() ? Math.max(1, query.limit()) : FILTERED_AT_ONCE;
         if (run.count() <= most) {
@@ -101,7 +104,7 @@ record TopicPages(QueueIndex queues, QueueReader reader) {
                 : run.between(run.baseOffset(), run.baseOffset() + most);
     }
 
-    /** In the order in which they are shown; nothing of what was deleted meanwhile, or is damaged on this disk. */
+    /** Reads a run in result order. Omits messages that were just deleted or are corrupt on this replica. */
     private List<StoredMessage> read(MessageRun run, boolean newestFirst) {
         List<StoredMessage> messages = new ArrayList<>(reader.read(List.of(run), PageOfMessages.BYTES_MAX)
                 .exceptionally(TopicPages::nothingIfMissing)
@@ -110,7 +113,7 @@ record TopicPages(QueueIndex queues, QueueReader reader) {
             return messages;
         }
         if (messages.size() < run.count() && run.count() > 1) {
-            // They are large, and the last ones are wanted first.
+            // The run exceeded the byte limit, and its newest messages are needed first, so read its second half.
             return read(run.between(run.baseOffset() + run.count() / 2, run.endOffset()), true);
         }
         Collections.reverse(messages);
@@ -125,7 +128,7 @@ record TopicPages(QueueIndex queues, QueueReader reader) {
         throw new CompletionException(cause);
     }
 
-    /** The offset from which the queue is read, or before which if the newest come first. */
+    /** Returns the offset at which reading starts, or below which it starts for a newest-first query. */
     private long begin(Query query, int queueId, Optional<Position> next, Position end) {
         int topicId = query.topicId();
         if (next.isEmpty() && !query.newestFirst()) {
@@ -155,7 +158,7 @@ record TopicPages(QueueIndex queues, QueueReader reader) {
                 .map(run -> new Head(queueId, run));
     }
 
-    /** The run after the offset, or before it if the newest come first; within the time that is asked for. */
+    /** Returns the run at the offset, or before it for a newest-first query, if it is within the query's time range. */
     private Optional<Head> head(Query query, int queueId, long offset, Position end) {
         return query.newestFirst()
                 ? queues.before(query.topicId(), queueId, offset)

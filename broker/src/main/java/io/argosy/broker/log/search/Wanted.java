@@ -10,19 +10,19 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.IntConsumer;
 
-/** What a search looks for in the log. */
+/** Matches messages in the log by ID or by key. */
 interface Wanted {
 
-    /** Whether a part of the log may have it. */
+    /** Returns whether a log range may contain a match, according to its Bloom filter. */
     boolean mayBeIn(PartFiles.Data part);
 
-    /** Of a message that goes to the topic. */
+    /** Returns whether the serialized message, which belongs to the given topic, matches. */
     boolean is(ByteBuffer bytes, int position, int length, int topicId);
 
-    /** Shows which messages of the batch it is, in their order. */
+    /** Passes the ordinals of the batch's matching messages to {@code ordinals}, in order. */
     void in(CompactBatch batch, IntConsumer ordinals);
 
-    /** The message with the id: one, or none, in each entry. */
+    /** Returns a matcher for a message ID. Each entry has at most one match. */
     static Wanted id(String id) {
         byte[] text = id.getBytes(StandardCharsets.UTF_8);
         Set<Long> marks = Marks.ofId(id);
@@ -52,7 +52,7 @@ interface Wanted {
         };
     }
 
-    /** Messages of the topics with the key. */
+    /** Returns a matcher for the messages that have the key in any of the topics. */
     static Wanted key(Set<Integer> topicIds, String key) {
         byte[] text = key.getBytes(StandardCharsets.UTF_8);
         List<Long> mark = List.of(Marks.ofKey(key));
