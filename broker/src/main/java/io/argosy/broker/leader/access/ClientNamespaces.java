@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The namespaces of clients that the cluster keeps apart, as this replica knows them. Any thread. */
+/** This replica's view of the client namespaces that the cluster isolates. Callable from any thread. */
 public final class ClientNamespaces implements Supplier<Namespaces> {
 
     private static final Logger log = LoggerFactory.getLogger(ClientNamespaces.class);
@@ -23,7 +23,7 @@ public final class ClientNamespaces implements Supplier<Namespaces> {
     private volatile SeparateNamespaces told =
             SeparateNamespaces.newBuilder().setNone(true).build();
 
-    /** From now on these count. */
+    /** Loads the namespaces from the cluster settings, now and after every change. */
     public void follow(SharedSettings settings) {
         settings.onChange(() -> settings.current().ifPresent(this::learn));
         settings.current().ifPresent(this::learn);
@@ -53,7 +53,7 @@ public final class ClientNamespaces implements Supplier<Namespaces> {
         }
     }
 
-    /** Runs the action after each change of what is {@link #told}, on the applier thread. */
+    /** Runs the action on the applier thread whenever the namespaces or the access control mode change. */
     public void onChange(Runnable action) {
         listeners.add(action);
     }
@@ -63,7 +63,10 @@ public final class ClientNamespaces implements Supplier<Namespaces> {
         return namespaces;
     }
 
-    /** For name servers, which also hear whether access control is on, and whether there are any settings. */
+    /**
+     * Returns the namespaces as reported to name servers, including whether access control is on and whether any
+     * cluster settings exist.
+     */
     public SeparateNamespaces told() {
         return told;
     }

@@ -41,7 +41,10 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Judges by the table that this replica has. While the cluster has none, every client may do everything. */
+/**
+ * Authenticates and authorizes clients against this replica's copy of the users and permissions. If the cluster has
+ * none, every client may do everything.
+ */
 public final class ClientRights implements Access, ClassicKeys {
 
     private static final Logger log = LoggerFactory.getLogger(ClientRights.class);
@@ -51,7 +54,10 @@ public final class ClientRights implements Access, ClassicKeys {
     private volatile AccessTable table = AccessTable.NONE;
     private volatile List<String> managedByAll = List.of();
 
-    /** Users that have two secrets, and when a client signed with the older one here. */
+    /**
+     * For each user with two secrets, the last time that a client signed a request to this replica with the older
+     * secret.
+     */
     private final Map<String, Long> olderSecretNanos = new ConcurrentHashMap<>();
 
     private volatile boolean openToEverybody = true;
@@ -62,17 +68,20 @@ public final class ClientRights implements Access, ClassicKeys {
         this.missing = new MissingRights(clock);
     }
 
-    /** Else clients on other machines need a user, also while access control is off or only counts. */
+    /** Sets whether remote clients may connect without a user while access control is off or in log-only mode. */
     public void openToEverybody(boolean open) {
         openToEverybody = open;
     }
 
-    /** Nothing is allowed before that: a new broker group may lack the table that the others have. */
+    /**
+     * Denies all requests until the condition is true, because a new broker group may not have copied the cluster's
+     * permissions yet.
+     */
     public void closeUntil(BooleanSupplier known) {
         knowsCluster = known;
     }
 
-    /** From now on these count. */
+    /** Loads the users and permissions from the cluster settings, now and after every change. */
     public void follow(SharedSettings settings) {
         settings.onChange(() -> settings.current().ifPresent(this::learn));
         settings.current().ifPresent(this::learn);
@@ -114,7 +123,7 @@ public final class ClientRights implements Access, ClassicKeys {
         }
     }
 
-    /** Who still needs the older one of two secrets. */
+    /** Returns the users whose clients still sign with the older of two secrets. */
     public List<OlderSecret> olderSecrets() {
         long now = System.nanoTime();
         return olderSecretNanos.entrySet().stream()
@@ -125,20 +134,23 @@ public final class ClientRights implements Access, ClassicKeys {
                 .toList();
     }
 
-    /** What every user may manage, as it was granted: mostly a mistake. */
+    /** Returns the resources on which all users were granted the manage permission, which is usually a mistake. */
     public List<String> managedByAll() {
         return managedByAll;
     }
 
     /**
-     * Whose access key signed the call, else whose certificate the client has shown. Also while access control is off:
-     * a call may wait until it is on.
+     * Identifies the client by its access key, or else by its certificate. This also happens while access control is
+     * off, because it may be turned on while the request is pending.
      */
     public Identity identify(ClientHeaders headers) {
         return atDoor(table.identify(headers), headers.elsewhere());
     }
 
-    /** The verdict goes with the identity, also to the leader, which does not know where a call came from. */
+    /**
+     * Marks a remote client without a user as blocked. The mark is part of the identity because the leader does not
+     * know where a forwarded request came from.
+     */
     private Identity atDoor(Identity identity, boolean elsewhere) {
         return openToEverybody || !elsewhere || identity.isKnown() ? identity : identity.keptOut();
     }
@@ -161,7 +173,9 @@ public final class ClientRights implements Access, ClassicKeys {
                 : Optional.empty();
     }
 
-    /** Asks whose key it is only if that can matter. */
+    /**
+     * Returns the error for a remote client without a user. Verifies the signature only if the result depends on it.
+     */
     private Optional<BrokerError> keptOut(ClientHeaders headers, Function<ClientHeaders, Identity> identity) {
         return openToEverybody || !headers.elsewhere() ? Optional.empty() : keptOut(identity.apply(headers));
     }
@@ -170,7 +184,7 @@ public final class ClientRights implements Access, ClassicKeys {
     public Identity identify(String accessKey, ByteString signed, String signature, boolean operator) {
         AccessTable now = table;
         Identity identity = now.identify(accessKey, signed.toByteArray(), signature);
-        // Until access control is on, a wrong key stops no application.
+        // Until access control is enforced, a wrong key must not break an application.
         return identity.isKnown() || operator || !(now.isOff() || now.isLogOnly()) ? identity : Identity.NONE;
     }
 
@@ -180,8 +194,8 @@ public final class ClientRights implements Access, ClassicKeys {
     }
 
     /**
-     * Also accepts the remoting signature that a name server relays. It contains no time, so use this only for a route
-     * lookup, or for a request that is compared with the signed bytes.
+     * Identifies the client, also accepting the remoting signature that a name server relays. That signature has no
+     * timestamp, so use this only for a route lookup, or for a request that is compared with the signed bytes.
      */
     public Identity identifyRelayed(ClientHeaders headers) {
         return ClassicSignature.of(headers)
@@ -289,10 +303,10 @@ public final class ClientRights implements Access, ClassicKeys {
     }
 
     /**
-     * Whether a client may be what it says it is.
+     * Checks that a client may use the consumer group and topics that it declares.
      *
-     * @param address of its connection
-     * @return why it may not, for the client
+     * @param address the client's remote address
+     * @return the error for the client, or empty if it is authorized
      */
     public Optional<BrokerError> problem(ClientHeaders headers, String address, Claim claim) {
         AccessTable now = table;
@@ -302,13 +316,14 @@ public final class ClientRights implements Access, ClassicKeys {
         }
         Caller caller = new Session(headers.clientId(), identify(headers), address);
         List<Right> wanted = new ArrayList<>();
-        // A tool only names its group while it browses. To receive or commit in that group, it needs the permission.
+        // An admin tool names its group only to browse messages. Receiving or committing in that group still requires
+        // the permission.
         if (!claim.group().isEmpty() && !ResourceNames.isToolGroup(claim.group())) {
             wanted.add(Right.to(Action.SUBSCRIBE, Resource.GROUP, claim.group()));
         }
         claim.reads().forEach(topic -> wanted.add(Right.to(Action.SUBSCRIBE, Resource.TOPIC, topic)));
         claim.writes().forEach(topic -> wanted.add(Right.to(Action.PUBLISH, Resource.TOPIC, topic)));
-        // All of them, so that an operator sees at once what is missing.
+        // Check every permission, so that the operator sees all missing ones at once.
         List<Right> lacks = wanted.stream()
                 .filter(right -> !may(caller, right.action(), right.resource(), right.name()))
                 .toList();
@@ -319,11 +334,11 @@ public final class ClientRights implements Access, ClassicKeys {
     }
 
     /**
-     * Whether a client may know where the topic is: if it may do anything with it. What it wants there is not known
-     * yet.
+     * Checks that a client may look up a topic's route. Any permission on the topic suffices, because the client's
+     * intent is not known yet.
      *
-     * @param address of its connection
-     * @return why it may not, for the client
+     * @param address the client's remote address
+     * @return the error for the client, or empty if it is authorized
      */
     public Optional<BrokerError> routeProblem(ClientHeaders headers, String address, String topic) {
         AccessTable now = table;
@@ -353,8 +368,8 @@ public final class ClientRights implements Access, ClassicKeys {
     }
 
     /**
-     * Why a client can have no right here at all, for the client; empty if it may have some. To be asked before
-     * anything of it is kept.
+     * Returns the error for a client that cannot have any permission, or empty otherwise. Call this before keeping any
+     * state for the client.
      */
     public Optional<BrokerError> stranger(Identity identity) {
         if (identity.isKeptOut()) {
@@ -367,17 +382,17 @@ public final class ClientRights implements Access, ClassicKeys {
         return now.isLogOnly() || now.isActive(identity.user()) ? Optional.empty() : Optional.of(unknown(identity));
     }
 
-    /** Whether an access key protects nothing here, and its owner should hear that. */
+    /** Returns whether access keys are ignored because the broker is open to all clients. */
     public boolean ignoresKeys() {
         return table.isOff() && openToEverybody;
     }
 
-    /** As this replica has them now. */
+    /** Returns this replica's current users and permissions. */
     public AccessTable table() {
         return table;
     }
 
-    /** What clients of this replica did, or tried, without the right to it. */
+    /** Returns the record of the permissions that this replica's clients lacked. */
     public MissingRights missing() {
         return missing;
     }

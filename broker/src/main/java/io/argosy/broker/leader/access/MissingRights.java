@@ -17,29 +17,35 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What clients of this replica did, or tried, without the right to it. Any thread. */
+/**
+ * Records the permissions that this replica's clients needed but did not have, so that an operator can grant them.
+ * Callable from any thread.
+ */
 public final class MissingRights {
 
     private static final Logger log = LoggerFactory.getLogger(MissingRights.class);
 
-    /** More are not kept apart: an operator grants these first. */
+    /** The maximum number of recorded permissions. An operator must grant these before more are recorded. */
     static final int MAX = 2_000;
 
-    /** Addresses whose clients have keys that no user has. Strangers can make up as many as they like. */
+    /**
+     * The maximum number of recorded hosts with unknown access keys. It is a separate limit, because anyone can invent
+     * keys.
+     */
     static final int ADDRESSES_MAX = 200;
 
-    /** As rare as a job that runs once a week. */
+    /** How long a record is kept: long enough to include a weekly job. */
     private static final Duration KEPT = Duration.ofDays(8);
 
-    /** Of a client's id, and of what it names: it may choose both. */
+    /** The maximum length of a recorded client ID or resource name, both of which the client chooses. */
     private static final int CHARS_MAX = 127;
 
     /**
-     * One right, and who lacks it.
+     * A missing permission and the user who lacks it.
      *
-     * @param onlyRoute the client has only asked where the topic is: the right to publish would do as well
-     * @param clientId of the last client
-     * @param address of its connection; empty if that is to another replica
+     * @param onlyRoute whether the client only looked up the route, so the publish permission would also suffice
+     * @param clientId the ID of the most recent client
+     * @param address that client's remote address; empty if it is connected to another replica
      */
     public record Missing(
             Identity identity,
@@ -55,12 +61,12 @@ public final class MissingRights {
         }
     }
 
-    /** Each start of a program has another client id, so that is no part of it. */
+    /** The key of a record. It excludes the client ID, which changes whenever an application restarts. */
     private record Key(Identity identity, Right right, boolean onlyRoute) {}
 
     private final Map<Key, Missing> uses = new ConcurrentHashMap<>();
 
-    /** By host. */
+    /** The clients with unknown access keys, by host. */
     private final Map<String, Missing> unknownKeys = new ConcurrentHashMap<>();
 
     private final InstantSource clock;
@@ -75,12 +81,15 @@ public final class MissingRights {
         this.sinceMillis = clock.millis();
     }
 
-    /** The same of operators, whose rights count in every mode of access control. */
+    /**
+     * Returns the recorder of audit events for admin callers, whose permissions are enforced in every access control
+     * mode.
+     */
     public Noticed operators() {
         return operators;
     }
 
-    /** What is granted meanwhile is missing no more. */
+    /** Switches to a new permission table. Records of permissions that it grants are no longer listed. */
     void judgeBy(AccessTable now) {
         if (table.isOff() && !now.isOff()) {
             forget();
@@ -93,8 +102,8 @@ public final class MissingRights {
     }
 
     /**
-     * A client that may do nothing with a topic has asked where it is. Whether it is to read or to write there is not
-     * known.
+     * Records a route lookup by a client without any permission on the topic. It is unknown whether the client wants to
+     * read or write.
      */
     void addRoute(Caller caller, Right toRead) {
         add(caller, toRead, true);
@@ -113,7 +122,7 @@ public final class MissingRights {
         }
     }
 
-    /** @return false if there is no room for it */
+    /** Adds or merges a record, and returns false if the map is full. */
     private static <K> boolean add(Map<K, Missing> to, int max, K key, Missing use) {
         if (to.size() >= max && !to.containsKey(key)) {
             return false;
@@ -126,7 +135,7 @@ public final class MissingRights {
         return text.length() <= CHARS_MAX ? text : text.substring(0, CHARS_MAX);
     }
 
-    /** The most frequent first; clients with an access key that no user has are one for each address. */
+    /** Returns the records, most frequent first. Clients with unknown access keys have one record per host. */
     public List<Missing> list() {
         long from = clock.millis() - KEPT.toMillis();
         uses.values().removeIf(each -> each.lastMillis < from || isGranted(each));
@@ -145,17 +154,17 @@ public final class MissingRights {
                 : table.allows(use.identity.user(), right);
     }
 
-    /** Since when it counts. */
+    /** Returns the time when recording started or was last reset. */
     public long sinceMillis() {
         return sinceMillis;
     }
 
-    /** Whether there were more since then than are kept apart. */
+    /** Returns whether records were dropped because the limit was reached. */
     public boolean isIncomplete() {
         return incomplete;
     }
 
-    /** Counts from the beginning. */
+    /** Clears all records and restarts recording. */
     public void forget() {
         uses.clear();
         unknownKeys.clear();

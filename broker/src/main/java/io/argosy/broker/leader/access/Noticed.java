@@ -15,38 +15,38 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Notes what operators do though they change nothing: which topics they read, what they were refused, and who failed to
- * log in. Each is noted once an hour, and there is an end to it: the notes lie in the log of the group. Any thread.
+ * Emits the audit events that are not changes: message reads, denied requests and failed logins. Events are
+ * deduplicated for an hour and rate-limited, because they are stored in the replicated log. Callable from any thread.
  */
 public final class Noticed {
 
     private static final Duration AGAIN = Duration.ofHours(1);
 
-    /** How often it is looked which notes are that old. */
+    /** The interval between sweeps for expired deduplication entries. */
     private static final Duration LOOK = Duration.ofMinutes(1);
 
-    /** Of one kind, within that time. */
+    /** The maximum number of events of one kind per hour. */
     static final int MAX = 1_000;
 
-    /** The same of one user, or of one address without a user. */
+    /** The maximum number of events of one kind per hour for one user, or for one host without a user. */
     static final int MAX_OF_ONE = 200;
 
-    /** Of an access key that no user has. */
+    /** The maximum recorded length of an unknown user name. */
     private static final int NAME_CHARS_MAX = 127;
 
     private record Note(String who, String what) {}
 
-    /** There is no room for it, and that is to be noted. */
+    /** The result that means the hourly limit was just reached, which is itself recorded as an event. */
     private static final int FULL = -1;
 
-    /** When each was noted, and how many each has. */
+    /** The recent events of one kind, with their times and a count per caller. */
     private static final class Seen {
         private final Map<Note, Long> notes = new HashMap<>();
         private final Map<String, Integer> counts = new HashMap<>();
         private long lookedMillis;
         private Optional<Long> fullMillis = Optional.empty();
 
-        /** @return how many there are of the same; 0 if this is not to be noted; or {@link #FULL} */
+        /** Adds an event, and returns the caller's event count, 0 if the event is suppressed, or {@link #FULL}. */
         int add(Note note, long millis) {
             if (Math.abs(millis - lookedMillis) >= LOOK.toMillis()) {
                 lookedMillis = millis;
@@ -90,24 +90,26 @@ public final class Noticed {
         this.wrongSecrets = new WrongSecrets();
     }
 
-    /** From now on these go there. */
+    /** Sets the destination of the events. */
     public void into(Consumer<ChangeNote> list) {
         notes = list;
     }
 
-    /** Of those that fail to log in. */
+    /** Returns the counter of consecutive failed logins. */
     public WrongSecrets wrongSecrets() {
         return wrongSecrets;
     }
 
-    /** The operator sees bodies, keys or properties of the topic's messages. */
+    /** Records that an admin caller read the bodies, keys or properties of the topic's messages. */
     public void read(PassedOnBy operator, String topic) {
         notice(NoteKind.NOTE_KIND_READ, operator, "read messages", "topic:" + topic, "");
     }
 
     /**
-     * @param method of the command, by its bare name
-     * @param resource that the operator lacks a right to; may be empty
+     * Records a denied admin request.
+     *
+     * @param method the name of the RPC, without its service
+     * @param resource the resource for which the caller lacks a permission; may be empty
      */
     public void refused(PassedOnBy operator, String method, String resource, String why) {
         notice(
@@ -118,7 +120,11 @@ public final class Noticed {
                 why);
     }
 
-    /** @param user that the caller says it is */
+    /**
+     * Records a failed login.
+     *
+     * @param user the user name that the caller claimed
+     */
     public void failedLogin(String address, String user, String why) {
         String shown = user.length() <= NAME_CHARS_MAX ? user : user.substring(0, NAME_CHARS_MAX);
         notice(
@@ -142,7 +148,7 @@ public final class Noticed {
         }
     }
 
-    /** Somebody that does not belong to the cluster, or has another secret, has called a port for servers. */
+    /** Records that a caller failed to authenticate with the cluster secret on a port for servers. */
     public void refusedServer(String address, String why) {
         notice(
                 NoteKind.NOTE_KIND_LOGIN,

@@ -8,14 +8,14 @@ import io.argosy.proto.v1.SettingsTable;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
-/** The settings of a cluster between the wire and the log. */
+/** Converts cluster settings between their protocol messages and their log commands. */
 public final class SettingsTables {
 
     private static final int CLUSTER_BYTES = 2 * Long.BYTES;
 
     private SettingsTables() {}
 
-    /** Whether it says of which cluster the settings are, and how new. */
+    /** Returns whether the stamp has a valid cluster ID, era, version and home group. */
     public static boolean isWhole(SettingsStamp stamp) {
         return stamp.getClusterId().size() == CLUSTER_BYTES
                 && stamp.getEra() > 0
@@ -23,7 +23,7 @@ public final class SettingsTables {
                 && !stamp.getHome().isEmpty();
     }
 
-    /** As it stands; what is not whole is older than all others. */
+    /** Converts the stamp without validating it. An empty stamp is older than every valid one. */
     public static SettingsVersion version(SettingsStamp stamp) {
         ByteBuffer cluster = ByteBuffer.allocate(CLUSTER_BYTES);
         if (stamp.getClusterId().size() == CLUSTER_BYTES) {
@@ -34,7 +34,11 @@ public final class SettingsTables {
                 new UUID(cluster.getLong(), cluster.getLong()), stamp.getEra(), stamp.getHome(), stamp.getVersion());
     }
 
-    /** @param changed as the command has it */
+    /**
+     * Builds the log command that stores the given settings.
+     *
+     * @param changed the value for {@link ReplaceSettings#changed}
+     */
     public static ReplaceSettings command(long timestampMillis, long changed, SettingsTable table) {
         return new ReplaceSettings(
                 timestampMillis,

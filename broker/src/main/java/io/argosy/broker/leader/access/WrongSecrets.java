@@ -5,15 +5,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Whose secret was wrong several times in a row at an address. That keeps nobody out: whoever reaches the port could
- * lock out a user by it, and can try secrets with the calls of clients as well. Secrets that the cluster makes are too
- * long to be found so. Any thread.
+ * Counts consecutive failed logins per host and user, to improve the error message. It never locks a user out: anyone
+ * could abuse a lockout, and could guess secrets through client requests instead. Generated secrets are too long to
+ * guess. Thread-safe.
  */
 public final class WrongSecrets {
 
     static final int TRIES = 5;
 
-    /** More addresses and names: the oldest are forgotten. */
+    /** The maximum number of (host, user) pairs. The oldest pair is evicted first. */
     private static final int MAX = 1_000;
 
     private final Map<String, Integer> tries = new LinkedHashMap<>() {
@@ -23,7 +23,7 @@ public final class WrongSecrets {
         }
     };
 
-    /** @return what to do about it, for people; empty if it was not wrong so often */
+    /** Records a failed login, and returns advice for the user after more than {@link #TRIES} consecutive failures. */
     public synchronized Optional<String> wrong(String host, String user) {
         String key = key(host, user);
         Integer before = tries.remove(key);

@@ -1,6 +1,7 @@
 /**
- * Which client may do what, by the users and rights that the cluster shares. Judged here for each call, from the table
- * as this replica has it: no other server is asked.
+ * Access control for clients. {@link ClientRights} checks each request against this replica's copy of the cluster's
+ * users and permissions, without contacting another server. {@link MissingRights} and {@link Noticed} record denied
+ * requests for operators. Any thread may call these classes.
  */
 @NullMarked
 package io.argosy.broker.leader.access;

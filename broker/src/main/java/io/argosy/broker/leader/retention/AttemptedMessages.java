@@ -7,16 +7,18 @@ import io.argosy.broker.state.queue.QueueIndex;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Finds the queues where a trim would delete messages that a group has had in its hands and not acknowledged. */
+/**
+ * Finds the queues in which a trim would delete messages that were delivered to a consumer group but not acknowledged.
+ */
 record AttemptedMessages(GroupViews groups, QueueIndex queues) {
 
     private record Queue(int topicId, int queueId) {}
 
     /**
-     * May wait for the store.
+     * Finds the affected queues. May block on the state store.
      *
-     * @param timeMillis of the trim: what its topic has kept for long enough by then is deleted, too
-     * @return with the first offset that stays; there may be none of these messages below it
+     * @param timeMillis the time of the trim, which also deletes messages that are past their topic's retention by then
+     * @return the first surviving offset of each queue that may have such messages below that offset
      */
     Map<QueueRef, Long> deletedBy(long upToIndex, long timeMillis) {
         Map<Queue, Long> staying = new HashMap<>();

@@ -17,20 +17,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports which messages were deleted before a group had read them: to operators, on request, and in the leader's log.
- * Consumers do not notice; they get the next messages.
+ * Reports messages that were deleted before a consumer group read them, in admin responses and as warnings on the
+ * leader. Consumers get no error: they continue with the next retained message.
  */
 public final class DeletedUnread {
 
     private static final Logger log = LoggerFactory.getLogger(DeletedUnread.class);
 
-    /** Between looks: each walks through the queues of all groups. */
+    /** The minimum interval between scans, each of which visits the queues of all groups. */
     static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** Between warnings of one group and topic: a group that is no longer used would fill the log. */
+    /**
+     * The minimum interval between warnings for one group and topic, so that an abandoned group does not flood the log.
+     */
     static final long WARN_NANOS = TimeUnit.HOURS.toNanos(1);
 
-    /** @param messages of the topic that were deleted before the group had read them, as far as this replica knows */
+    /**
+     * The number of a topic's messages that were deleted before a consumer group read them, as known to this replica.
+     */
     public record Loss(String group, TopicView topic, long messages) {
         private Key key() {
             return new Key(group, topic.topicId());
@@ -48,14 +52,16 @@ public final class DeletedUnread {
 
     private volatile List<Loss> losses = List.of();
 
-    // Of the thread that looks.
+    // Confined to the scanning thread.
     private final Map<Key, Warning> warnings = new HashMap<>();
     private long seenDeletions;
     private long nextLookNanos;
 
     /**
-     * @param deletions changes whenever messages were deleted; 0 if none ever was
-     * @param nanoClock monotonic
+     * Creates the monitor.
+     *
+     * @param deletions a value that changes whenever messages are deleted; 0 if none ever were
+     * @param nanoClock a monotonic clock
      */
     public DeletedUnread(GroupViews groups, Topics topics, LongSupplier deletions, LongSupplier nanoClock) {
         this.groups = groups;
@@ -65,16 +71,17 @@ public final class DeletedUnread {
         this.nextLookNanos = nanoClock.getAsLong();
     }
 
-    /** As of the last look, the largest first. Any thread. */
+    /** Returns the losses found by the last scan, largest first. Callable from any thread. */
     public List<Loss> losses() {
         return losses;
     }
 
     /**
-     * Looks again if messages were deleted since. One thread, which may wait for the store.
+     * Scans again if messages were deleted since the last scan. Call it from one thread, which may block on the state
+     * store.
      *
-     * @param leading one replica of the group warns, all count
-     * @return what it warned of
+     * @param leading whether this replica is the leader; all replicas count losses, but only the leader logs warnings
+     * @return the losses for which a warning was logged
      */
     List<Loss> look(boolean leading) {
         long nowNanos = nanoClock.getAsLong();

@@ -10,14 +10,17 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Ends deleted topics and consumer groups whose day is over. {@link #check} belongs to one thread. */
+/**
+ * Permanently removes soft-deleted topics and consumer groups after their one-day restore period. Only one thread may
+ * call {@link #check}.
+ */
 public final class DeletionsDue {
 
     private static final Logger log = LoggerFactory.getLogger(DeletionsDue.class);
 
     private static final long LOOK_MILLIS = 10_000;
 
-    /** Of each kind, in one look. */
+    /** The maximum number of topics, and of consumer groups, purged per check. */
     private static final int ENDS_MAX = 500;
 
     private final ReplicatedState state;
@@ -27,7 +30,11 @@ public final class DeletionsDue {
     private final AtomicInteger underWay = new AtomicInteger();
     private long lookedMillis;
 
-    /** @param active whether this replica leads, and would know if its clock were wrong */
+    /**
+     * Creates the purger.
+     *
+     * @param active whether this replica is the leader and would have detected a wrong clock
+     */
     public DeletionsDue(ReplicatedState state, Proposals proposals, BooleanSupplier active, InstantSource clock) {
         this.state = state;
         this.proposals = proposals;
@@ -35,7 +42,7 @@ public final class DeletionsDue {
         this.clock = clock;
     }
 
-    /** Looks every ten seconds, however often it is called. */
+    /** Purges the expired topics and groups. Runs at most once every 10 seconds, however often it is called. */
     public void check() {
         long now = clock.millis();
         if (Math.abs(now - lookedMillis) < LOOK_MILLIS || underWay.get() > 0 || !active.getAsBoolean()) {
@@ -59,7 +66,7 @@ public final class DeletionsDue {
                         ResolveDeletion.purgeGroup(now, group.groupId(), group.untilMillis())));
     }
 
-    /** What fails is tried again with the next look. */
+    /** Proposes one purge. The next check retries it if it fails. */
     private void end(String kind, String name, Command command) {
         underWay.incrementAndGet();
         proposals.propose(command, outcome -> {

@@ -4,15 +4,15 @@ import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ShownName;
 
 /**
- * A topic that takes no new messages: the log needs room, and the topic keeps the oldest for a group that has not read
- * them.
+ * A topic that rejects new messages because the log needs space but the topic retains messages that a consumer group
+ * has not read.
  *
- * @param group the slowest one
- * @param logIndex of the entry with the oldest message that it has not read
+ * @param group the slowest consumer group
+ * @param logIndex the index of the entry with that group's oldest unread message
  */
 public record FullTopic(TopicView topic, String group, long logIndex) {
 
-    /** For producers and the log. */
+    /** Returns the error text for producers and the broker log. */
     String reason() {
         return "topic " + topic.name()
                 + " rejects new messages: the log needs free space, but the topic retains old messages that group "

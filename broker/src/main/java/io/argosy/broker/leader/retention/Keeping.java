@@ -19,28 +19,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Before a trim, the leader moves what still waits in that part of the log into the state. One entry is under way at a
- * time, so that producers and consumers go on beside it.
+ * Copies pending (delayed and half) messages from the log into the state store before their entries are trimmed. It
+ * runs on the leader and proposes one entry at a time, so that producers and consumers are not blocked.
  *
- * @param workers may read the state and the log
+ * @param workers the threads that may read the state store and the log
  */
 public record Keeping(
         Proposals proposals, WaitingMessages waiting, WaitingBodies bodies, Executor workers, InstantSource clock) {
 
     private static final Logger log = LoggerFactory.getLogger(Keeping.class);
 
-    /** An entry ends with the message or the compact batch with which it brings so much into the state. */
+    /**
+     * The target size of the data that one entry adds to the state store. The last message or compact batch may exceed
+     * it.
+     */
     private static final long ENTRY_BYTES = 2 << 20;
 
-    /** A batch is applied at once. One that would bring more into the state is kept as single messages. */
+    /**
+     * The maximum expanded size of a batch that is copied whole. A batch is applied at once, so a larger one is copied
+     * as single messages.
+     */
     private static final long BATCH_SINGLES_BYTES_MAX = 32 << 20;
 
     /**
-     * Keeps what waits in the entries from the first index to the second, both included. May wait for the disk.
+     * Copies the pending messages of the entries in [fromIndex, upToIndex]. May block on disk I/O.
      *
-     * @param bytesMax it stops once it has written so much to the log, but not before the first message or batch
-     * @param then called once, on any thread that may read the state, with the index up to which nothing waits in the
-     *     log any more: the second one, unless it had to stop
+     * @param bytesMax the number of log bytes after which copying stops; at least one message or batch is copied
+     * @param then called once, on a thread that may read the state, with the index up to which the log can now be
+     *     trimmed; this is {@code upToIndex} unless copying stopped early
      */
     void keep(long fromIndex, long upToIndex, long bytesMax, LongConsumer then) {
         Step step = new Step(upToIndex, Math.max(1, bytesMax));
@@ -80,23 +86,23 @@ public record Keeping(
     }
 
     /**
-     * What one KEEP carries. A compact batch goes as it is, or as those of its messages that still wait: whichever is
-     * smaller. So a KEEP is never much larger than the entries that it frees.
+     * Collects the content of one {@link Keep} command. A compact batch is copied either whole or as its still pending
+     * messages, whichever is smaller, so the command is never much larger than the entries that it frees.
      */
     private final class Step {
 
         private final long bytesMax;
         private final List<Keep.Message> messages = new ArrayList<>();
         private final List<Keep.Batch> batches = new ArrayList<>();
-        /** In the log. */
+        /** The size of the command in the log. */
         private long bytes;
 
         private long stateBytes;
         private long firstIndex = Long.MAX_VALUE;
-        /** Once the messages are kept, nothing waits in the log up to here. */
+        /** The index up to which the log has no pending messages once this command is applied. */
         private long clearUpTo;
 
-        // Of the entry that is being read.
+        // The following fields describe the entry that is being read.
         private long readingIndex;
         private @Nullable HeldBatch reading;
         private Optional<HoldCompact> compact = Optional.empty();
@@ -109,10 +115,10 @@ public record Keeping(
             this.bytesMax = bytesMax;
         }
 
-        /** False if it is left for the next one. */
+        /** Adds the message, or returns false if it must wait for the next command. */
         boolean add(WaitingMessage message) {
             boolean sameEntry = message.logIndex() == readingIndex;
-            // Never inside a compact batch: each part of it could be smaller than the batch, and all together larger.
+            // Never split a compact batch: each part could be smaller than the batch while their sum is larger.
             if ((bytes >= bytesMax || stateBytes >= ENTRY_BYTES) && !(sameEntry && compact.isPresent())) {
                 clearUpTo = message.logIndex() - 1;
                 return false;

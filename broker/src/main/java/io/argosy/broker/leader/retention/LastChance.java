@@ -4,15 +4,16 @@ import io.argosy.broker.state.group.QueueRef;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 
-/** Saves messages that are about to be deleted. */
+/** A hook that runs before a trim, to save delivered but unacknowledged messages that the trim would delete. */
 @FunctionalInterface
 public interface LastChance {
 
     /**
-     * Saves what it can within a bounded time, then runs the action, once. Any thread; waits for nothing itself.
+     * Saves as many messages as possible within a bounded time, then runs {@code then} once. Callable from any thread;
+     * does not block.
      *
-     * @param deleted queues of which a group holds or held messages that will go, each with the first offset that stays
-     * @param full there is no room left for what would be saved
+     * @param deleted the affected consumer group queues, each with its first surviving offset
+     * @param full whether the log has no space left for saved messages
      */
     void use(Map<QueueRef, Long> deleted, BooleanSupplier full, Runnable then);
 }

@@ -1,12 +1,16 @@
 package io.argosy.broker.leader.retention;
 
-/** {@code raft.maxBytes}, which may change while the replica runs. Any thread. */
+/** The log size limit {@code raft.maxBytes}, which can be changed at runtime. Callable from any thread. */
 public final class LogLimit implements LogRoom {
 
     private final LogRoom freeSpace;
     private volatile long maxBytes;
 
-    /** @param freeSpace counts while the limit is 0 */
+    /**
+     * Creates the limit.
+     *
+     * @param freeSpace the capacity that applies while {@code maxBytes} is 0
+     */
     public LogLimit(long maxBytes, LogRoom freeSpace) {
         this.maxBytes = maxBytes;
         this.freeSpace = freeSpace;
@@ -20,7 +24,7 @@ public final class LogLimit implements LogRoom {
         maxBytes = otherMaxBytes;
     }
 
-    /** What there would be with that limit. */
+    /** Returns the capacity that the log would have with the given limit. */
     public LogRoom roomWith(long otherMaxBytes) {
         return otherMaxBytes > 0 ? LogRoom.fixed(otherMaxBytes) : freeSpace;
     }

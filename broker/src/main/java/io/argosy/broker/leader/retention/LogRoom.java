@@ -5,21 +5,28 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 
-/** How large the log may become. Asked again at each look, because others fill the disk as well. */
+/**
+ * Determines the maximum size of the log. It is queried on every retention check, because other files also use the
+ * disk.
+ */
 @FunctionalInterface
 public interface LogRoom {
 
-    /** The rest is left to the state store and to other users of the disk. */
+    /**
+     * The share of the free disk space that the log may use. The rest is left for the state store and other users of
+     * the disk.
+     */
     double FREE_SHARE = 0.9;
 
     /**
-     * @param logBytes of the log as it is
-     * @param spareBytes of files that trims left, whose space comes back
-     * @return bytes at which the log counts as full
+     * Returns the size in bytes at which the log counts as full.
+     *
+     * @param logBytes the current size of the log
+     * @param spareBytes the size of trimmed files whose space can be reclaimed
      */
     long logBytesMax(long logBytes, long spareBytes);
 
-    /** What makes it as small as it is, and what to do about that; for people. */
+    /** Describes for operators what limits the log, and how to raise the limit. */
     default String limit() {
         return "disk full: free space where this replica runs, or raise its raft.maxBytes";
     }
@@ -39,8 +46,8 @@ public interface LogRoom {
     }
 
     /**
-     * What the log has and 90 % of what is free by now. Replicas that share a disk so leave each other room: each sees
-     * the space shrink that the others take.
+     * Returns a capacity of the current log size plus 90% of the current free space. Replicas that share a disk leave
+     * each other space, because each sees the free space shrink.
      */
     static LogRoom freeSpace(Disk disk, Path folder) {
         return (logBytes, spareBytes) -> {

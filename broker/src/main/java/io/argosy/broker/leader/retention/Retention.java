@@ -28,31 +28,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the log from growing for ever. {@link #check} is called every few seconds, and whenever {@link
- * #isCheckDueAfter} says so, on a thread that may wait for the disk; the rest is for any thread. The leader proposes
- * trims, so that all replicas hide the same messages (D11); each replica drops files for itself.
+ * Enforces retention by age and by log size. The leader proposes trims, so that all replicas hide the same messages
+ * (D11), and each replica then deletes its own segment files. {@link #check} runs every few seconds and whenever
+ * {@link #isCheckDueAfter} returns true, on one thread that may block on disk I/O. Other methods are callable from any
+ * thread unless noted.
  *
- * <p>The log drops whole segments, and those of the replicas do not end at the same entries. So a trim by size takes
- * one more than it must.
+ * <p>The log deletes whole segments, and segment boundaries differ between replicas. A trim by size therefore covers
+ * one extra segment.
  */
 public final class Retention implements WriteGate {
 
     private static final Logger log = LoggerFactory.getLogger(Retention.class);
 
-    /** Down to this far below the share that started a trim. */
+    /** A trim by size shrinks the log to this far below the threshold that triggered it. */
     private static final double MARGIN = 0.05;
 
     private static final double MARGIN_HARD = 0.25;
 
-    /** Never more than this share of the log at once: if something else filled the disk, it may free space again. */
+    /**
+     * The largest share of the log that one trim deletes. If another program filled the disk, it may free that space
+     * again.
+     */
     private static final double ONE_TRIM_MAX = 0.5;
 
-    /** Writes are taken again a little below where they were refused: no flapping. */
+    /** Writes resume only this far below the rejection threshold, to avoid flapping. */
     private static final double REOPEN_MARGIN = 0.02;
 
     /**
-     * Of the log's maximum: so much of what waits is written again before one trim, at most. So the log grows little
-     * before files go.
+     * The limit on pending messages rewritten before one trim, as a share of the maximum log size. It bounds log growth
+     * before segments are deleted.
      */
     private static final double KEPT_SHARE_MAX = 0.04;
 
@@ -80,7 +84,10 @@ public final class Retention implements WriteGate {
     private volatile Optional<String> closed = Optional.empty();
     private volatile List<FullTopic> full = List.of();
     private volatile boolean proposing;
-    /** The last trim had to stop before messages that wait: the next one is not put off. */
+    /**
+     * Whether the last trim stopped early at pending messages. If so, the next check continues without waiting for the
+     * age interval.
+     */
     private volatile boolean stoppedShort;
 
     /** {@link #CHECK_SHARE} in bytes; 0 until the first check has determined the maximum. */
@@ -96,10 +103,12 @@ public final class Retention implements WriteGate {
     private long nextAgeCheckMillis;
 
     /**
-     * @param refusing topics that refuse new messages rather than lose one that a group has not read
-     * @param expired groups that are not used any more, for which no topic keeps anything
-     * @param lastChance of messages that a trim would delete after a group has failed on them
-     * @param keeping of messages that a trim would delete while they wait
+     * Creates the retention logic of one replica.
+     *
+     * @param refusing the topics that reject new messages instead of deleting unread ones
+     * @param expired tests whether a consumer group is unused, so that no topic retains messages for it
+     * @param lastChance saves the unacknowledged messages that a trim would delete
+     * @param keeping saves the pending messages that a trim would delete
      */
     public Retention(
             RaftNode raft,
@@ -147,14 +156,14 @@ public final class Retention implements WriteGate {
                         .findFirst();
     }
 
-    /** At the leader: the topics that take no new messages for now, while others do. Any thread. */
+    /** Returns the topics that currently reject new messages. Only the leader knows them. Callable from any thread. */
     public List<FullTopic> fullTopics() {
         return full;
     }
 
     /**
-     * Counts applied entries. A check is due when the log has grown by 1% of its maximum, and when a trim was applied,
-     * because its segments can then be dropped. Applier thread.
+     * Counts applied entries and returns whether a check is due: the log has grown by 1% of its maximum, or a trim was
+     * applied and its segments can be deleted. Runs on the applier thread.
      */
     public boolean isCheckDueAfter(List<Entry> applied) {
         for (Entry entry : applied) {
@@ -169,7 +178,10 @@ public final class Retention implements WriteGate {
         return true;
     }
 
-    /** Looks at the log and does what is due. One thread. */
+    /**
+     * Checks the log's size and age, deletes trimmed segments and, on the leader, proposes the next trim. Call it from
+     * one thread.
+     */
     public void check() {
         RaftStatus status = raft.status();
         long logBytesMax = Math.max(1, config.room().logBytesMax(status.logBytes(), status.spareBytes()));
@@ -188,9 +200,10 @@ public final class Retention implements WriteGate {
     }
 
     /**
-     * At the leader: looks at the ages of messages now, unless it has since the time. The thread of {@link #check}.
+     * Runs the leader's age check now, unless one has run since the given time. Call it on the thread of
+     * {@link #check}.
      *
-     * @return whether what was too old at the time is deleted
+     * @return whether all messages that had expired at that time are deleted
      */
     public boolean deleteWhatIsOld(Instant time) {
         long wantedMillis = time.plus(config.ageInterval()).toEpochMilli();
@@ -201,12 +214,18 @@ public final class Retention implements WriteGate {
         return nextAgeCheckMillis >= wantedMillis && !proposing;
     }
 
-    /** At the last {@link #check} old messages had to go for want of space: look again soon. Its thread. */
+    /**
+     * Returns whether the log was above the trim threshold at the last {@link #check}, so the next check should run
+     * soon. Call it on that method's thread.
+     */
     public boolean isShortOfSpace() {
         return shortOfSpace;
     }
 
-    /** Whether the last {@link #check} asked the log to drop segments; only the next check sees the result. Its thread. */
+    /**
+     * Returns whether the last {@link #check} requested segment deletion, whose result only the next check sees. Call
+     * it on that method's thread.
+     */
     public boolean isDropping() {
         return dropping;
     }
@@ -225,9 +244,10 @@ public final class Retention implements WriteGate {
     }
 
     /**
-     * Files go below the committed trim and the flushed state alone; when space is short, the flush does not wait.
+     * Deletes the segments below both the committed trim index and the flushed state. If space is short, flushes the
+     * state first.
      *
-     * @return whether more may go than before: only the next look can tell what that gave
+     * @return whether the deletion point advanced; only the next check sees the freed space
      */
     private boolean dropTrimmed(RaftStatus status, double share) {
         long trimIndex = queues.trimIndex();
@@ -250,12 +270,13 @@ public final class Retention implements WriteGate {
         long bySize = share >= config.trimShare() ? withoutUnread(bySize(status, share, logBytesMax)) : 0;
         long byAge = ageIsDue || stoppedShort ? byAge(status, now) : 0;
         stoppedShort = false;
-        // A replica that lacks trimmed entries gets a snapshot, so it does not keep the others from trimming.
+        // A replica that needs trimmed entries gets a snapshot, so a slow follower does not block trimming.
         long bounded = Math.min(Math.max(bySize, byAge), status.appliedIndex());
         if (ageIsDue) {
             nextAgeCheckMillis = now + config.ageInterval().toMillis();
         }
-        // Shorter retentions take effect by the time of a trim, also of one that gets no further in the log.
+        // Topics with a shorter retention expire messages by the trim's timestamp, even if the trim index does not
+        // advance.
         boolean floorsMove = ageIsDue
                 && topics.retentions(now)
                         .filter(range -> !range.shortest().equals(range.longest()))
@@ -279,7 +300,7 @@ public final class Retention implements WriteGate {
     private long bySize(RaftStatus status, double share, long logBytesMax) {
         long segmentBytes = config.segmentBytes();
         if (status.logBytes() <= segmentBytes) {
-            return 0; // The file that is written stays: nothing would come back.
+            return 0; // The active segment is never deleted, so a trim would free nothing.
         }
         double down =
                 share >= config.trimHardShare() ? config.trimHardShare() - MARGIN_HARD : config.trimShare() - MARGIN;
@@ -290,7 +311,7 @@ public final class Retention implements WriteGate {
         return raft.status().logBytes() < status.logBytes() ? 0 : index;
     }
 
-    /** As far as the log may be trimmed without what topics keep. Those that are in the way take no new messages. */
+    /** Lowers the trim index to protect the unread messages that topics retain, and marks those topics as full. */
     private long withoutUnread(long upToIndex) {
         List<FullTopic> inTheWay = holds.upTo(upToIndex);
         full(inTheWay);
@@ -317,7 +338,8 @@ public final class Retention implements WriteGate {
 
     private void propose(long nowMillis, long upToIndex, double share) {
         proposing = true;
-        // What is saved takes room in the log, too: the last of it is for acknowledgements, and for the trim.
+        // Saved messages also use log space. Stop saving when the log is full: the reserve is for acknowledgements and
+        // the trim.
         lastChance.use(
                 attempted.deletedBy(upToIndex, nowMillis),
                 () -> closed.isPresent(),
@@ -335,9 +357,11 @@ public final class Retention implements WriteGate {
         });
     }
 
-    // ---- age ----
+    // Retention by age.
 
-    /** The last index below which everything is older than any topic keeps it; 0 if nothing is. */
+    /**
+     * Returns the last index up to which all entries are older than the longest topic retention, or 0 if there is none.
+     */
     private long byAge(RaftStatus status, long nowMillis) {
         Optional<RetentionRange> range = topics.retentions(nowMillis);
         if (range.isEmpty()) {
@@ -347,7 +371,8 @@ public final class Retention implements WriteGate {
         long low = Math.max(status.firstIndex(), queues.trimIndex() + 1);
         long high = status.appliedIndex() + 1;
         try {
-            // Times never go back much: entries below low are old, the one at high is not.
+            // Binary search, as timestamps are nearly monotonic: entries below low are expired, and the entry at high
+            // is not.
             long first = low;
             while (low < high) {
                 long middle = low == first ? low : low + (high - low) / 2;
@@ -365,7 +390,7 @@ public final class Retention implements WriteGate {
         }
     }
 
-    /** Time of the first command from the index on; empty if there is none below the end, or none nearby. */
+    /** Returns the timestamp of the first command in [index, endIndex), or empty if one probe read finds none. */
     private OptionalLong timeAt(long index, long endIndex) {
         List<Entry> entries = messageLog.readBlocking(index, PROBE_BYTES);
         for (Entry entry : entries) {

@@ -3,15 +3,16 @@ package io.argosy.broker.leader.retention;
 import java.time.Duration;
 
 /**
- * When old messages are deleted. Shares are of what {@link LogRoom} says.
+ * The thresholds for deleting old messages. Each share is a fraction of the log capacity.
  *
- * @param room how large the log may become
- * @param segmentBytes the log shrinks by whole segments of this size
- * @param trimShare from here on the oldest messages are deleted, whatever their age; 0.75
- * @param trimHardShare from here on more of them at once; 0.85
- * @param refuseShare from here on messages are refused; 0.90. What is left is for acknowledgements and trims
- * @param ageInterval between looks for messages past their age; 10 min. Shorter trims closer to the retention, and
- *     walks through the queues more often
+ * @param room the log capacity
+ * @param segmentBytes the size of a segment, the unit in which the log shrinks
+ * @param trimShare the usage at which the oldest messages are deleted regardless of age; default 0.75
+ * @param trimHardShare the usage at which a trim deletes more at once; default 0.85
+ * @param refuseShare the usage at which sends are rejected; default 0.90. The rest is reserved for acknowledgements and
+ *     trims
+ * @param ageInterval the interval between checks for expired messages; default 10 min. A shorter one is more precise
+ *     but scans the queues more often
  */
 public record RetentionConfig(
         LogRoom room,
@@ -21,7 +22,7 @@ public record RetentionConfig(
         double refuseShare,
         Duration ageInterval) {
 
-    /** The usual {@code trimShare}. */
+    /** The default {@code trimShare}. */
     public static final double TRIM_SHARE = 0.75;
 
     public RetentionConfig {

@@ -15,16 +15,18 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * What holds the log: messages that a group has not read, of topics that keep those rather than take new ones.
+ * Finds the unread messages that block a trim, in topics that reject new messages instead of deleting unread ones.
  *
- * @param keeping the topics that keep what is unread
- * @param expired groups for which they do not
+ * @param keeping the topics that retain unread messages
+ * @param expired tests whether a consumer group is unused, so that nothing is retained for it
  */
 record UnreadHolds(GroupViews groups, QueueIndex queues, Supplier<List<TopicView>> keeping, Predicate<String> expired) {
 
     private static final Comparator<FullTopic> OLDEST_FIRST = Comparator.comparingLong(FullTopic::logIndex);
 
-    /** The topics that need entries up to the index, the oldest first. May wait for the store. */
+    /**
+     * Returns the topics that retain an entry at or below the index, oldest entry first. May block on the state store.
+     */
     List<FullTopic> upTo(long logIndex) {
         return keeping.get().stream()
                 .flatMap(topic -> hold(topic).stream())
@@ -45,7 +47,7 @@ record UnreadHolds(GroupViews groups, QueueIndex queues, Supplier<List<TopicView
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
             Optional<Unread> slowest = slowest(offsets, queueId);
             if (slowest.isPresent()) {
-                // What is past the topic's retention counts as deleted, and holds nothing.
+                // Messages past the topic's retention count as deleted and do not block the trim.
                 for (MessageRun run :
                         queues.locate(topic.topicId(), queueId, slowest.get().offset(), 1)) {
                     holds.add(new FullTopic(topic, slowest.get().group(), run.logIndex()));
@@ -55,7 +57,10 @@ record UnreadHolds(GroupViews groups, QueueIndex queues, Supplier<List<TopicView
         return holds.stream().min(OLDEST_FIRST);
     }
 
-    /** A group that reads the topic, and has not come to this queue yet, will read all of it. */
+    /**
+     * Returns the group with the lowest offset in the queue. A group that reads the topic but has not started this
+     * queue counts as offset 0.
+     */
     private static Optional<Unread> slowest(Map<String, Map<Integer, Long>> offsets, int queueId) {
         return offsets.entrySet().stream()
                 .map(group ->

@@ -1,14 +1,14 @@
 /**
- * Deletes messages that are old, or that do not fit on the disk any more. The leader proposes how far the log is
- * trimmed; each replica then deletes what the committed trim and its own flushed state allow.
+ * Deletes messages that have expired or no longer fit on the disk. In {@link Retention}, the leader proposes a trim
+ * index. Each replica then deletes the segments below both the committed trim index and its own flushed state.
  *
- * <p>Whether groups have read a message does not matter, but it is reported
- * ({@link io.argosy.broker.leader.retention.DeletedUnread}), and what they have failed on is saved before
- * ({@link io.argosy.broker.leader.retention.LastChance}). Topics may choose to keep unread messages for as long as their
- * retention. A trim for want of space then stops before these, and the topic takes no new messages while they hold up
- * the trim ({@link io.argosy.broker.leader.retention.FullTopic}). All topics share one log, so later messages of other topics
- * cannot be deleted either. Once the log is full, messages to all topics are refused until the slow group has caught up
- * or the topic's retention has passed.
+ * <p>By default, unread messages are deleted too. {@link DeletedUnread} reports these losses, {@link LastChance} first
+ * saves messages that consumers failed to process, and {@link Keeping} saves delayed and half messages.
+ *
+ * <p>A topic can instead retain unread messages until its retention period ends. A trim by size then stops at those
+ * messages, and the topic rejects sends while they block the trim ({@link FullTopic}). All topics share one log, so
+ * later messages of other topics cannot be deleted either. Once the log is full, sends to all topics are rejected until
+ * the slow consumer group catches up or the retention period ends.
  */
 @NullMarked
 package io.argosy.broker.leader.retention;

@@ -11,9 +11,9 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Whether the group was used before this process began: then an older program may still be wanted for what it has. A
- * group that was just made has no such past, even if clients were quicker than its first look at the feature level. One
- * thread.
+ * Tests whether the broker group held data before this process started, in which case a rollback to an older version
+ * must remain possible. A newly created group does not count, even if clients wrote to it before the first feature
+ * level check. Not thread-safe.
  */
 public final class EarlierUse implements BooleanSupplier {
 
@@ -24,7 +24,11 @@ public final class EarlierUse implements BooleanSupplier {
     private final long startedMillis;
     private Optional<Boolean> found = Optional.empty();
 
-    /** @param startedMillis when this process began */
+    /**
+     * Creates the check.
+     *
+     * @param startedMillis the start time of this process
+     */
     public EarlierUse(Topics topics, MessageLog log, long startedMillis) {
         this.topics = topics;
         this.log = log;
@@ -51,7 +55,7 @@ public final class EarlierUse implements BooleanSupplier {
             }
             return true;
         } catch (TrimmedException | DamagedEntryException e) {
-            return true; // It is older than its log, or its age is unknown.
+            return true; // The first entries are trimmed or unreadable, so assume that the group is old.
         }
     }
 }

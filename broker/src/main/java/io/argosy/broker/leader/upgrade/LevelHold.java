@@ -11,8 +11,9 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
 /**
- * What this replica says it knows: all that its program does, or less while an operator wants to be able to go back to
- * an older one. Stands in a file of the data folder, because the log has no place for it before the level has risen.
+ * The feature level that this replica advertises: the highest that it supports, or a lower one while an operator wants
+ * to keep a rollback possible. The hold is stored in a file in the data directory, because the log cannot store it
+ * until the level has risen.
  */
 public final class LevelHold {
 
@@ -26,7 +27,11 @@ public final class LevelHold {
         this.level = level;
     }
 
-    /** @throws IOException if the file is there and cannot be read, or says something else */
+    /**
+     * Loads the hold from the data directory.
+     *
+     * @throws IOException if the file exists but is unreadable or does not contain a number
+     */
     public static LevelHold open(Path dataFolder) throws IOException {
         Path file = dataFolder.resolve(FILE);
         if (!Files.exists(file)) {
@@ -43,12 +48,12 @@ public final class LevelHold {
         }
     }
 
-    /** Any thread. */
+    /** Returns the advertised level. Callable from any thread. */
     public int level() {
         return level;
     }
 
-    /** From now on this replica says that it knows no more than this; durable on return. */
+    /** Limits the advertised level to {@code newLevel}. The change is durable on return. */
     public synchronized void hold(int newLevel) throws IOException {
         if (newLevel >= Feature.LEVEL_KNOWN) {
             Files.deleteIfExists(file);

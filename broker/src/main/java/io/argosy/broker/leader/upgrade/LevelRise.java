@@ -30,21 +30,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Raises the feature level, at the leader: to the highest one that all members, learners too, have named for ten
- * minutes without a gap. A majority is not enough: the others would stop at the first entry that they don't know. A
- * replica that does not answer holds it up, until it answers or is removed from the group. A new leader begins the ten
- * minutes again.
+ * Raises the feature level on the leader, to the highest level that all members, including learners, have advertised
+ * continuously for ten minutes. A majority is not enough, because the other replicas would stop at the first unknown
+ * entry. An unresponsive replica blocks the upgrade until it responds or is removed. A new leader restarts the ten
+ * minutes.
  *
- * <p>{@link #check} belongs to one thread; the rest may be called from any.
+ * <p>Only one thread may call {@link #check}. The other methods are callable from any thread.
  */
 public final class LevelRise {
 
-    /** Time to see that the new program does well, and to go back to the old one if not. */
+    /** The waiting period in which an operator can verify the new version and still roll back. */
     static final Duration STEADY = Duration.ofMinutes(10);
 
     private static final Duration ASK_INTERVAL = Duration.ofSeconds(10);
 
-    /** In a new group, whose replicas have just started: its first clients may need the level. */
+    /** The polling interval in a new broker group, whose first clients may already need the highest level. */
     private static final Duration FIRST_INTERVAL = Duration.ofMillis(500);
 
     private static final Duration ANSWER_MAX = Duration.ofSeconds(15);
@@ -60,38 +60,46 @@ public final class LevelRise {
     private final LongSupplier nanoClock;
 
     private final Queue<CompletableFuture<Outcome>> wishes = new ConcurrentLinkedQueue<>();
-    /** Replicas on their way into the group that may know less than this one. */
+    /** The number of replicas that are being added, and whose level the current polling round does not include. */
     private final AtomicInteger strangers = new AtomicInteger();
-    /** Proposed and not yet decided; the level in force counts from here on for newcomers. */
+    /** The level that is proposed but not yet committed, or 0. A new replica must already support it. */
     private volatile int proposed;
 
     private volatile Optional<Duration> risesIn = Optional.empty();
 
-    // The thread of check.
+    // The following fields are confined to the thread that calls check.
     private Optional<Round> round = Optional.empty();
     private long askedNanos;
     private Optional<Members> counted = Optional.empty();
-    /** Since when all members have named the level. */
+    /** For each level, the time since which all members have advertised it. */
     private final Map<Integer, Long> steadySinceNanos = new TreeMap<>();
 
-    /** What an operator's wish for the next level came to. */
+    /** The result of an operator's request to raise the level. */
     public sealed interface Outcome {
 
         record Raised(int level) implements Outcome {}
 
-        /** Nothing to do: this program knows nothing newer. */
+        /** The group is already at the highest level that this version supports. */
         record Newest(int level) implements Outcome {}
 
-        /** @param why names the replicas that hold it up, and the way out */
+        /**
+         * The level cannot be raised.
+         *
+         * @param why names the replicas that block the upgrade, and how to resolve that
+         */
         record Refused(String why) implements Outcome {}
 
         record NotLeader(Optional<ReplicaId> leader) implements Outcome {}
     }
 
-    /** The members that were asked, and the term. */
+    /** The membership and term to which the polling results apply. */
     private record Members(long term, Membership membership) {}
 
-    /** @param lastIndex of the log when it began */
+    /**
+     * One round of asking all members for their feature level.
+     *
+     * @param lastIndex the last log index when the round started
+     */
     private record Round(long lastIndex, long begunNanos, Map<ReplicaId, CompletableFuture<Integer>> answers) {
 
         boolean over(long nowNanos) {
@@ -106,7 +114,7 @@ public final class LevelRise {
                     : OptionalInt.empty();
         }
 
-        /** The highest level that all replicas know; 0 if one did not answer. */
+        /** Returns the highest level that all replicas support, or 0 if a replica did not respond. */
         int common() {
             return answers.keySet().stream()
                     .mapToInt(member -> of(member).orElse(0))
@@ -115,7 +123,12 @@ public final class LevelRise {
         }
     }
 
-    /** @param inUse whether there is anything that an older program could still be wanted for */
+    /**
+     * Creates the upgrader.
+     *
+     * @param inUse whether the group has data for which a rollback must remain possible; if not, the level rises
+     *     immediately
+     */
     public LevelRise(
             RaftNode raft,
             Proposals proposals,
@@ -134,12 +147,15 @@ public final class LevelRise {
         this.askedNanos = nanoClock.getAsLong() - ASK_INTERVAL.toNanos();
     }
 
-    /** How long it takes until the level rises, if all goes on as it is; empty if nothing is on its way. */
+    /** Returns the remaining time until the level rises automatically, or empty if no upgrade is pending. */
     public Optional<Duration> risesIn() {
         return risesIn;
     }
 
-    /** Raises the level now, if all members know a higher one. Answered within some {@link #check}s. */
+    /**
+     * Raises the level without the waiting period, if all members support a higher one. A later {@link #check}
+     * completes the future.
+     */
     public CompletableFuture<Outcome> raiseNow() {
         CompletableFuture<Outcome> wish = new CompletableFuture<>();
         wishes.add(wish);
@@ -147,10 +163,11 @@ public final class LevelRise {
     }
 
     /**
-     * Adds a replica to the group, unless the group is beyond what it knows; the level does not rise meanwhile.
+     * Adds a replica if it supports the group's feature level. The level does not rise while the replica is being
+     * added.
      *
-     * @param known what the newcomer says it knows
-     * @return empty if it knows too little
+     * @param known the level that the new replica advertises
+     * @return the result of {@code add}, or empty if the replica's level is too low
      */
     public Optional<CompletableFuture<OperatorResult>> admit(
             int known, Supplier<CompletableFuture<OperatorResult>> add) {
@@ -163,9 +180,9 @@ public final class LevelRise {
     }
 
     /**
-     * Does what is due; often.
+     * Polls the members and raises the level when it is due. Call it frequently.
      *
-     * @param ask asks another member which level it knows
+     * @param ask requests the feature level of another member
      */
     public void check(Function<ReplicaId, CompletableFuture<Integer>> ask) {
         RaftStatus status = raft.status();
@@ -237,7 +254,8 @@ public final class LevelRise {
                 risesIn = Optional.of(Duration.ofNanos(leftNanos));
             }
         }
-        // What the membership was made of when all were asked must be committed: else there may be another one.
+        // The log must be committed up to the start of the round. Otherwise a pending membership change could add an
+        // unpolled replica.
         if (next.isPresent() && status.commitIndex() >= over.lastIndex()) {
             raise(next.getAsInt());
         } else if (next.isEmpty()) {
@@ -248,7 +266,7 @@ public final class LevelRise {
     private void raise(int next) {
         proposed = next;
         if (strangers.get() > 0) {
-            proposed = 0; // the next look will do
+            proposed = 0; // Retry at the next check.
             return;
         }
         proposals.propose(new RaiseLevel(clock.millis(), next), outcome -> {

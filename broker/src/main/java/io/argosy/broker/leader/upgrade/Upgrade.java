@@ -2,5 +2,5 @@ package io.argosy.broker.leader.upgrade;
 
 import io.argosy.broker.state.feature.FeatureLevel;
 
-/** What a replica knows of the group's way to newer features. */
+/** The feature level components of a replica: the level in effect, the operator's hold, and the automatic upgrade. */
 public record Upgrade(FeatureLevel level, LevelHold hold, LevelRise rise) {}

@@ -1,6 +1,7 @@
 /**
- * How a group goes on to the features of a newer program: the leader asks all members what they know, and raises the
- * level when none of them could be stopped by it.
+ * Enables the features of a newer version after a rolling upgrade. In {@link LevelRise}, the leader asks all members
+ * which feature level they support, and raises the group's level once all support a higher one. The level never
+ * decreases. An operator can use {@link LevelHold} to postpone the change.
  */
 @NullMarked
 package io.argosy.broker.leader.upgrade;
