@@ -12,10 +12,15 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
-/** Whether others find a replica where they are told to look. Names are looked up; no connection is made. */
+/**
+ * Checks that a replica listens on the addresses that it advertises. It resolves host names but opens no connection.
+ */
 record AddressChecks(BrokerConfig config) {
 
-    /** As it is written: a name of the machine may lead to loopback here, and to the machine everywhere else. */
+    /**
+     * Matches loopback addresses literally, because a host name may resolve to loopback here and to this machine
+     * elsewhere.
+     */
     private static final Pattern LOOPBACK = Pattern.compile("localhost|127\\.[\\d.]+|::1");
 
     List<Finding> all() {
@@ -99,7 +104,7 @@ record AddressChecks(BrokerConfig config) {
         try {
             return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
         } catch (SocketException e) {
-            return true; // The system does not tell: that is no reason to blame the address.
+            return true; // The interfaces cannot be listed, which does not mean that the address is wrong.
         }
     }
 }

@@ -36,12 +36,15 @@ import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One broker, running: a replica of its group and everything that clients, tools and name servers see of it. */
+/**
+ * A running broker: one replica of a broker group, with its listeners for clients and admin tools and its name server
+ * registration.
+ */
 public final class Broker implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Broker.class);
 
-    /** For a task on one of its own threads. */
+    /** The timeout for a task that runs on one of the broker's own threads. */
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     private final Lifecycle lifecycle;
@@ -54,36 +57,39 @@ public final class Broker implements AutoCloseable {
     private final HostPort opsAddress;
 
     /**
-     * Starts everything; nothing is left running if that fails.
+     * Starts a broker. If the start fails, nothing is left running.
      *
-     * @param failure what happens when the replica cannot go on; a process halts (D14)
-     * @throws StartException with what to do about it
+     * @param failure called when the replica cannot continue; a standalone process halts (D14)
+     * @throws StartException if the start fails; its message says how to fix the problem
      */
     public static Broker start(BrokerConfig config, FailureHook failure) {
         return start(config, Duration.ZERO, failure);
     }
 
-    /** As {@link #start(BrokerConfig, FailureHook)}, in a group in which so much time has {@link #pass passed}. */
+    /**
+     * Starts a broker whose clock is already advanced by {@code passed}, to match a group on which {@link #pass} was
+     * called.
+     */
     public static Broker start(BrokerConfig config, Duration passed, FailureHook failure) {
         Ground ground = new Ground(config, InstantSource.system(), failure);
         ground.clock.pass(passed);
         return Lifecycle.start(lifecycle -> new Broker(ground, Optional.empty(), new FileSystemDisk(), lifecycle));
     }
 
-    /** As {@link #start(BrokerConfig, FailureHook)}, with a disk and a clock in which tests can make faults. */
+    /** Starts a broker with a disk and a clock into which tests can inject faults. */
     static Broker start(BrokerConfig config, Disk disk, InstantSource clock, FailureHook failure) {
         return Lifecycle.start(
                 lifecycle -> new Broker(new Ground(config, clock, failure), Optional.empty(), disk, lifecycle));
     }
 
-    /** The same, and operators can have its configuration read again. */
+    /** Starts a broker whose configuration operators can reload from {@code source}. */
     static Broker start(
             BrokerConfig config, Reloading.Source source, Disk disk, InstantSource clock, FailureHook failure) {
         return Lifecycle.start(
                 lifecycle -> new Broker(new Ground(config, clock, failure), Optional.of(source), disk, lifecycle));
     }
 
-    /** In the order in which things need each other; {@link Lifecycle} stops them in the opposite one. */
+    /** Starts the components in dependency order. {@link Lifecycle} stops them in reverse order. */
     private Broker(Ground ground, Optional<Reloading.Source> source, Disk disk, Lifecycle lifecycle) {
         this.lifecycle = lifecycle;
         BrokerConfig config = ground.config;
@@ -115,8 +121,7 @@ public final class Broker implements AutoCloseable {
                 config.dataFolder().toAbsolutePath());
     }
 
-    /** What the state and its consumer groups look like, for operators. */
-    /** For tests. */
+    /** Returns the leader layer, for tests. */
     Leading leading() {
         return leading;
     }
@@ -153,7 +158,7 @@ public final class Broker implements AutoCloseable {
                 () -> leading.retention().fullTopics().size());
     }
 
-    /** What must be looked at again and again. */
+    /** Starts the periodic background tasks. */
     private static Housekeeping keepHouse(
             Replica replica, Leading leading, Ports ports, AdminListener admin, Lifecycle lifecycle) {
         Ground ground = replica.ground;
@@ -202,22 +207,22 @@ public final class Broker implements AutoCloseable {
                 .anyMatch(replica -> replica.id() == id);
     }
 
-    /** Where clients connect, with the port that was bound. */
+    /** Returns the client address, with the port that was actually bound. */
     public HostPort clientAddress() {
         return clientAddress;
     }
 
-    /** Where metrics and health are, with the port that was bound. */
+    /** Returns the address of the metrics and health endpoints, with the port that was actually bound. */
     public HostPort opsAddress() {
         return opsAddress;
     }
 
-    /** The replica, for embedding: status and birth. */
+    /** Returns the Raft node, with which an embedding program can bootstrap the group and read its status. */
     public RaftNode node() {
         return replica.node;
     }
 
-    /** Its broker group was removed from the cluster, as far as it has applied its log. */
+    /** Returns whether the broker group was removed from the cluster, according to this replica's applied state. */
     public boolean isRemoved() {
         return ports.gone().isPresent();
     }
@@ -233,24 +238,24 @@ public final class Broker implements AutoCloseable {
                 replica.state.features().inForce());
     }
 
-    /** The group uses all that this program can do. */
+    /** Returns whether the group runs at the highest feature level that this version supports. */
     public boolean hasAllFeatures() {
         return replica.state.features().inForce() == Feature.LEVEL_KNOWN;
     }
 
     /**
-     * For tests of applications: so much time has passed for messages, leases, transactions and retention. Raft,
-     * sessions and calls keep real time (docs/adr/0020). Each replica of the group must be told the same.
+     * Advances the clock for messages, leases, transactions and retention, for application tests. Raft, sessions and
+     * requests keep using real time (docs/adr/0020). Call it with the same duration on every replica of the group.
      */
     public void pass(Duration time) {
         await(leading.consuming().pass(time, () -> replica.ground.clock.pass(time)));
     }
 
     /**
-     * At the leader, after {@link #pass}: delivers delayed messages and deletes old ones, without waiting for the next
-     * look.
+     * Delivers due delayed messages and deletes expired messages immediately. Call it on the leader after
+     * {@link #pass}.
      *
-     * @return whether all is done that was due at the time; ask again until it is
+     * @return whether all work due at the given time is done; call again until it is
      */
     public boolean doWhatIsDue(Instant time) {
         return leading.deliverWhatIsDue(time) && await(housekeeping.deleteWhatIsOld(time));
@@ -261,8 +266,8 @@ public final class Broker implements AutoCloseable {
     }
 
     /**
-     * Ends as a crash does, for all who talk to it: it hands no leadership over, and finishes no call. Then it frees
-     * its threads, ports and folder, so that it can be started again in this process.
+     * Simulates a crash: transfers no leadership and completes no requests. It then releases threads, ports and the
+     * data directory, so that the broker can be restarted in this process.
      */
     public void kill() {
         log.info("killed replica={}", replica.ground.self);
@@ -271,7 +276,10 @@ public final class Broker implements AutoCloseable {
         close();
     }
 
-    /** Closes the client port, gives up leadership, finishes what is under way, makes the state durable. */
+    /**
+     * Shuts down gracefully: closes the client port, gives up leadership, completes in-flight requests and flushes the
+     * state.
+     */
     @Override
     public void close() {
         lifecycle.close();

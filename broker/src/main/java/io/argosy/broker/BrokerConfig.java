@@ -16,26 +16,26 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Settings of a broker; {@link BrokerKeys} has the key, default and range of each.
+ * The configuration of a broker. {@link BrokerKeys} defines the key, default and range of each setting.
  *
- * @param group name of the broker group
- * @param replica id of this replica in it
- * @param replicas addresses of all replicas of the group, this one included
- * @param peerAddressOverrides replica id to the address at which this replica reaches that peer, where it differs
- *     (fault proxy, address translation)
- * @param listen what this process binds
- * @param dataFolder exclusive to this process
- * @param secretFile holds what all processes of the cluster share
- * @param nameServers registration addresses; may be empty: brokers answer routes too
- * @param tls for clients and other servers
- * @param connectionsPerAddress that clients at one address may have; 0 for any number
- * @param classicClients whether the port for clients takes those of the remoting protocol, too
- * @param openToEverybody else clients on other machines need a user, whatever the mode of access control
- * @param raft timings, limits, storage of the log
- * @param topics what new topics are like
- * @param memory budgets
- * @param registrationHeartbeat between signs of life to name servers
- * @param groupExpiry after which a consumer group without clients and progress is removed; zero: never
+ * @param group the name of the broker group
+ * @param replica the ID of this replica in the group
+ * @param replicas the addresses of all replicas of the group, including this one
+ * @param peerAddressOverrides the addresses at which this replica reaches peers behind a proxy or NAT, by replica ID
+ * @param listen the addresses that this process binds
+ * @param dataFolder the data directory, which only this process may use
+ * @param secretFile the file with the cluster secret
+ * @param nameServers the registration addresses; may be empty, because brokers also serve routes
+ * @param tls the TLS settings for clients and other servers
+ * @param connectionsPerAddress the maximum number of client connections per IP address; 0 for unlimited
+ * @param classicClients whether the client port also accepts the remoting protocol
+ * @param openToEverybody whether remote clients may connect without a user while access control is not on
+ * @param raft the timing, limits and log storage of Raft
+ * @param topics the defaults for new topics
+ * @param memory the memory budgets
+ * @param registrationHeartbeat the interval between heartbeats to name servers
+ * @param groupExpiry the time without clients or progress after which topics stop retaining messages for a consumer
+ *     group; zero for never
  */
 public record BrokerConfig(
         String group,
@@ -70,24 +70,28 @@ public record BrokerConfig(
         }
     }
 
-    /** Port 0 takes any free one. */
+    /** The listen addresses. Port 0 selects any free port. */
     public record Listen(HostPort client, HostPort peer, HostPort admin, HostPort ops) {}
 
-    /** Parts of {@link RaftConfig}. */
+    /** The parts of {@link RaftConfig} that the broker configuration sets. */
     public record Raft(RaftConfig.Timing timing, RaftConfig.Limits limits, RaftConfig.Storage storage) {
         public static final Raft DEFAULT =
                 new Raft(RaftConfig.Timing.DEFAULT, RaftConfig.Limits.DEFAULT, RaftConfig.Storage.DEFAULT);
     }
 
     /**
-     * @param stateBytes of native memory for RocksDB: block cache and write buffers; 64 MiB
-     * @param heldCallsBytes of calls that wait for a leader; 32 MiB
+     * The memory budgets.
+     *
+     * @param stateBytes the native memory for RocksDB's block cache and write buffers; default 64 MiB
+     * @param heldCallsBytes the memory for requests that wait for a leader; default 32 MiB
      */
     public record Memory(long stateBytes, long heldCallsBytes) {
         public static final Memory DEFAULT = new Memory(64L << 20, 32L << 20);
     }
 
-    /** For embedding: loopback, defaults everywhere, listening where the replicas' addresses say. */
+    /**
+     * Returns a default configuration for an embedded broker, which listens on its own addresses in {@code replicas}.
+     */
     public static BrokerConfig local(
             int replica,
             SortedMap<Integer, ReplicaAddresses> replicas,
@@ -119,22 +123,22 @@ public record BrokerConfig(
                 BrokerKeys.GROUP_EXPIRY_DEFAULT);
     }
 
-    /** The same in another broker group. */
+    /** Returns a copy with another broker group name. */
     public BrokerConfig withGroup(String other) {
         return with(other, listen, tls, raft);
     }
 
-    /** The same with other settings for Raft; for tests. */
+    /** Returns a copy with other Raft settings, for tests. */
     public BrokerConfig withRaft(Raft other) {
         return with(group, listen, tls, other);
     }
 
-    /** The same, listening elsewhere than at the addresses that others are told. */
+    /** Returns a copy with other listen addresses. The advertised addresses stay the same. */
     public BrokerConfig withListen(Listen other) {
         return with(group, other, tls, raft);
     }
 
-    /** The same with other encryption. */
+    /** Returns a copy with other TLS settings. */
     public BrokerConfig withTls(Encryption other) {
         return with(group, listen, other, raft);
     }
@@ -160,7 +164,7 @@ public record BrokerConfig(
                 groupExpiry);
     }
 
-    /** What the replica's node needs. */
+    /** Returns the configuration of the Raft node. */
     public RaftConfig raftConfig() {
         return new RaftConfig(
                 group,
@@ -173,7 +177,7 @@ public record BrokerConfig(
                 raft.storage());
     }
 
-    /** A name stays a name, and is looked up again with each connection. */
+    /** Returns a peer's address unresolved, so that its host name is resolved again for each connection. */
     private InetSocketAddress peerAddress(Integer id) {
         ReplicaAddresses addresses = replicas.get(id);
         HostPort address = peerAddressOverrides.containsKey(id)

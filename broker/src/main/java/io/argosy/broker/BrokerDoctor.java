@@ -15,23 +15,26 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Whether a broker would work well on a machine, with a configuration. Changes nothing.
+ * Checks whether a machine and a configuration are suitable for running a broker. It changes nothing.
  *
- * @param root has {@code proc} and {@code sys}
- * @param environment that the broker would have
+ * @param root the directory that contains {@code proc} and {@code sys}
+ * @param environment the environment variables that the broker would have
  */
 public record BrokerDoctor(Path root, Map<String, String> environment) {
 
-    /** Of the machine that this runs on. */
+    /** The file system root of the local machine. */
     public static final Path ROOT = Path.of("/");
 
-    /** As {@code argosy broker} and {@code cluster.sh} start one. */
+    /** The command lines with which {@code argosy broker} and {@code cluster.sh} start a broker. */
     private static final List<String> COMMANDS = List.of("io.argosy.cli.ArgosyMain broker", BrokerMain.class.getName());
 
     private static final String CONFIGURATION = "configuration";
     private static final String STARTS = "a valid broker configuration";
 
-    /** All checks; may take some seconds. Without a file the keys may stand in the environment. */
+    /**
+     * Runs all checks, which may take several seconds. Without a file, the configuration comes from environment
+     * variables.
+     */
     public List<Finding> examine(Optional<Path> configFile) {
         Machine machine = configFile
                 .map(file -> Machine.at(root).ofServer(COMMANDS, file))
@@ -66,7 +69,9 @@ public record BrokerDoctor(Path root, Map<String, String> environment) {
         return findings;
     }
 
-    /** The problems that show without a write or a look-up of names, a line each; for {@code --check}. */
+    /**
+     * Runs only the checks that need no disk write or DNS lookup, for {@code --check}. Returns one line per problem.
+     */
     List<String> glance(BrokerConfig config) {
         Machine machine = Machine.at(root);
         DiskChecks disk = new DiskChecks(machine, config.dataFolder());

@@ -26,7 +26,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/** The keys of broker.yaml. */
+/** Defines and validates the configuration keys of {@code broker.yaml}. */
 final class BrokerKeys {
 
     static final String GROUP_DEFAULT = "g1";
@@ -297,7 +297,11 @@ final class BrokerKeys {
 
     private BrokerKeys() {}
 
-    /** @throws ConfigException if values that are good alone contradict each other */
+    /**
+     * Builds the broker configuration from the parsed keys.
+     *
+     * @throws ConfigException if individually valid values contradict each other
+     */
     static BrokerConfig configOf(Config config) {
         List<String> conflicts = conflicts(config);
         if (!conflicts.isEmpty()) {
@@ -341,7 +345,7 @@ final class BrokerKeys {
                         c.get(GROUP_EXPIRY)));
     }
 
-    /** What the components would refuse, in words that name the keys. */
+    /** Returns an error for each combination of values that a component would reject, naming the keys involved. */
     private static List<String> conflicts(Config config) {
         List<String> conflicts = new ArrayList<>();
         Duration heartbeat = config.get(HEARTBEAT);
@@ -367,8 +371,8 @@ final class BrokerKeys {
     }
 
     /**
-     * Own ports that are not those under {@code replicas}, where the others look for this replica. Allowed, since
-     * something between them may translate addresses, and mostly a mistake.
+     * Returns a warning for each listen port that differs from the port advertised in {@code replicas}. That is valid
+     * with port forwarding, but usually a mistake.
      */
     static List<String> warnings(Config config) {
         int self = config.get(REPLICA);
@@ -383,7 +387,7 @@ final class BrokerKeys {
         return warnings;
     }
 
-    /** That the port for clients is open to the network, and the configuration does not say that this is meant. */
+    /** Returns a warning if the client port is open to the network and {@code client.openTo} is not set explicitly. */
     static Optional<String> openByDefault(Config config) {
         String host = config.get(ServerKeys.CLIENT_HOST);
         return config.isDefault(CLIENT_OPEN_TO) && !AddressChecks.isLoopback(new HostPort(host, 0))
@@ -434,7 +438,10 @@ final class BrokerKeys {
                 new RaftConfig.Scrub(config.get(SCRUB_INTERVAL), config.get(SCRUB_RATE)));
     }
 
-    /** A log that may hold only one or two files could give nothing back. */
+    /**
+     * Limits the segment size to an eighth of the maximum log size, because a log of only one or two segments could not
+     * free space.
+     */
     static long segmentBytes(long wanted, long logBytesMax) {
         return logBytesMax == 0 ? wanted : Math.min(wanted, Math.max(MIB, logBytesMax / 8));
     }

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The broker as a process: {@code --config FILE} and overrides. */
+/** The entry point of the broker process. It accepts {@code --config FILE} and overrides of single keys. */
 public final class BrokerMain {
 
     private static final Logger log = LoggerFactory.getLogger(BrokerMain.class);
@@ -32,16 +32,18 @@ public final class BrokerMain {
     }
 
     /**
-     * @param disk for log and identity
-     * @param clock tells the time of day
+     * Runs the broker process.
+     *
+     * @param disk the disk for the log and the replica's identity
+     * @param clock the wall clock
      */
     public static void run(String[] args, Disk disk, InstantSource clock) {
-        // Threads that own replicated state halt the process themselves; what ends here has only lost its own thread.
+        // Threads that own replicated state halt the process themselves. Any other uncaught error ends only its thread.
         Thread.setDefaultUncaughtExceptionHandler((thread, failure) ->
                 log.error("thread terminated by an uncaught error thread={}", thread.getName(), failure));
         new ServerProcess("broker", BrokerKeys.ALL, config -> {
                     BrokerConfig bound = BrokerKeys.configOf(config);
-                    // So --check reads all files that the start reads, and refuses what it refuses.
+                    // Load the secret and certificates now, so that --check rejects the same files as a real start.
                     var unused = new Ground(bound, clock, FailureHook.HALT);
                     List<String> certificates = certificateWarnings(bound);
                     SecretFile secret = new SecretFile(bound.secretFile(), System.getenv());
@@ -85,7 +87,7 @@ public final class BrokerMain {
                 .run(args);
     }
 
-    /** Of those that do not suit where others look for this replica. */
+    /** Returns warnings for certificates that do not match this replica's advertised addresses. */
     static List<String> certificateWarnings(BrokerConfig config) {
         Optional<ReplicaAddresses> self = Optional.ofNullable(config.replicas().get(config.replica()));
         try {

@@ -14,28 +14,43 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * What a replica that has just been started must apply before it is like the others. It knows only what it has
- * received, so it asks its leader how far the group is. If it takes long to get there, the group has gone on meanwhile,
- * and it asks again. Each look at it takes the next step.
+ * Tracks whether a newly started replica has caught up with its group. The replica asks the leader for the commit index
+ * and waits until it has applied that index. If that takes long, the group has advanced, so it asks again. There is no
+ * thread: each status query performs the next step.
  */
 final class CatchingUp implements CatchUp {
 
-    /** Elections take far less: the group has no leader, and people must be able to see what is left of it. */
+    /**
+     * The time without a leader after which the replica registers anyway, so that operators can see it. Elections take
+     * far less.
+     */
     private static final long ELECTION_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** Applied in a moment: not worth a detour of clients. */
+    /** A backlog this small is applied quickly, so redirecting clients is not worthwhile. */
     private static final long LITTLE_ENTRIES = 1_000;
 
-    /** As a leader sees it, from whom a busy replica always lacks something. */
+    /**
+     * The backlog above which the leader considers a follower to be catching up. It is higher because a busy follower
+     * always lags slightly.
+     */
     static final long MUCH_TO_A_LEADER = 20_000;
 
-    /** A replica that gets there within this time lacks no more than what came in it. */
+    /**
+     * A replica that reaches its target within this time counts as caught up, because it lacks only the entries written
+     * meanwhile.
+     */
     private static final long ROUND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A replica that is as slow as its group is fast would never be done. */
+    /**
+     * The limit on catch-up rounds. Without it, a replica that is only as fast as the group's write rate would never
+     * finish.
+     */
     private static final int ROUNDS_MAX = 10;
 
-    /** Then it goes by what it has received: leaders of all versions answer, if they can be reached at all. */
+    /**
+     * How long to wait for the leader's commit index before using the local one. Every version responds if it is
+     * reachable.
+     */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final Supplier<RaftStatus> status;
@@ -51,7 +66,11 @@ final class CatchingUp implements CatchUp {
     private int rounds;
     private boolean over;
 
-    /** @param committedAt up to which index a replica knows the log to be committed */
+    /**
+     * Creates the tracker.
+     *
+     * @param committedAt requests the commit index of another replica
+     */
     CatchingUp(
             Supplier<RaftStatus> status,
             Function<ReplicaId, CompletableFuture<Long>> committedAt,
@@ -71,7 +90,10 @@ final class CatchingUp implements CatchUp {
         return !isOver() && lacks(status.get()) > LITTLE_ENTRIES;
     }
 
-    /** Whether name servers may know this replica: it serves, or there is no leader that it could serve for. */
+    /**
+     * Returns whether this replica should register with name servers: it has caught up, or its group has had no leader
+     * for several seconds.
+     */
     boolean isToBeFound() {
         return isOver() || isLeaderless();
     }
@@ -88,7 +110,7 @@ final class CatchingUp implements CatchUp {
         return nowNanos - leaderlessSinceNanos.getAsLong() >= ELECTION_NANOS;
     }
 
-    /** Runs the action once it is over; at once if it is. */
+    /** Runs the action once the replica has caught up, or immediately if it already has. */
     void whenOver(Runnable action) {
         synchronized (this) {
             if (!over) {
@@ -99,7 +121,7 @@ final class CatchingUp implements CatchUp {
         action.run();
     }
 
-    /** For people; empty once it is over. */
+    /** Describes the remaining catch-up work, or returns empty once the replica has caught up. */
     Optional<String> missing() {
         List<Runnable> actions;
         synchronized (this) {

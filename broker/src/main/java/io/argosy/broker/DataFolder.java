@@ -21,7 +21,7 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.UUID;
 
-/** The data folder of a broker, open: its log, and the state that the log has led to. */
+/** The open data directory of a broker, with the Raft log and the state store. */
 final class DataFolder {
 
     final Disk disk;
@@ -30,7 +30,11 @@ final class DataFolder {
     final RocksStateStore state;
     final LogLimit logLimit;
 
-    /** @throws StartException with what to do about a folder that cannot be used */
+    /**
+     * Opens the log and the state store.
+     *
+     * @throws StartException if the directory is unusable; its message says how to fix the problem
+     */
     DataFolder(Ground ground, Disk disk, StopReports stops, Lifecycle lifecycle) {
         BrokerConfig config = ground.config;
         this.disk = disk;
@@ -96,7 +100,7 @@ final class DataFolder {
         }
     }
 
-    /** From a log that was never trimmed, from a snapshot that is here already, or from a peer's. */
+    /** Returns whether the state can be rebuilt from an untrimmed log, a local snapshot or another voter's snapshot. */
     private static boolean canRebuildState(LocalStore store, ReplicaId self) {
         return store.log().firstIndex() == 1
                 || store.publishedSnapshot().isPresent()
@@ -106,7 +110,7 @@ final class DataFolder {
                         .isPresent();
     }
 
-    /** The store, until the node has taken it over and closes it. */
+    /** Owns the Raft store, and closes it on shutdown, until the Raft node takes ownership. */
     static final class StoreHandOver implements AutoCloseable {
 
         private Optional<LocalStore> store;

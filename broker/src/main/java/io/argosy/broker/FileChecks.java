@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Whether the secret, the certificates and their keys fit each other, and the addresses of the replica. */
+/** Checks the cluster secret file, and that the certificates match their keys and the replica's addresses. */
 record FileChecks(BrokerConfig config, Map<String, String> environment, InstantSource clock) {
 
     private static final Duration ENDS_SOON = Duration.ofDays(30);
@@ -63,7 +63,11 @@ record FileChecks(BrokerConfig config, Map<String, String> environment, InstantS
                         "see docs/operate/authentication.md#rotate-the-cluster-secret");
     }
 
-    /** @param alone has no other certificate than this one */
+    /**
+     * Checks one certificate.
+     *
+     * @param alone TLS settings that contain only this certificate
+     */
     private Finding certificate(String port, Optional<PemFiles> files, Encryption alone) {
         String check = port + " certificate";
         String wanted = "valid, and matching its key and address";
@@ -91,7 +95,7 @@ record FileChecks(BrokerConfig config, Map<String, String> environment, InstantS
         }
     }
 
-    /** Whatever else the start reads, such as the authority of users. */
+    /** Checks the other files that the broker reads at startup, such as the CA for user certificates. */
     private Optional<Finding> refusedAtStart() {
         try {
             var unused = new Ground(config, clock, FailureHook.HALT);

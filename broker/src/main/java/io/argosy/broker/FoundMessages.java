@@ -32,17 +32,17 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Looks up messages for remoting clients, on threads that end when they are idle. A caller has its own queue and at
- * most one of the threads, and the messages that it finds count toward its quotas.
+ * Looks up messages for remoting clients, on a small pool whose threads exit when idle. Each caller has its own queue
+ * and uses at most one thread. The messages found count toward the caller's quotas.
  */
 final class FoundMessages implements MessageFinder, AutoCloseable {
 
     private static final int THREADS = 2;
 
-    /** The broker's own lookups. No user name or host contains a space. */
+    /** The identity for the broker's own lookups. Its queue name cannot collide with a user name or host. */
     private static final Searcher BROKER = new Searcher("", "this broker");
 
-    /** For each caller. */
+    /** The maximum number of queued searches per caller. */
     private static final int WAITING_MAX = 64;
 
     private final CompletableFuture<StoredMessages> searching;
@@ -55,12 +55,18 @@ final class FoundMessages implements MessageFinder, AutoCloseable {
     private final LongSupplier nanoClock;
     private final OwnThreads threads = new OwnThreads("classic-search", THREADS, WAITING_MAX);
 
-    /** @param queue in which the searches wait: the user, or the host of a client without one */
+    /**
+     * The caller of a search.
+     *
+     * @param queue the name of the caller's task queue: the user, or the host for a client without a user
+     */
     private record Searcher(String user, String queue) {}
 
     /**
-     * @param searching there before the first question
-     * @param answers counts what was found before the next search begins
+     * Creates the finder.
+     *
+     * @param searching the search service, which is available before the first request
+     * @param answers the memory budget for responses, which is checked before each search
      */
     FoundMessages(
             CompletableFuture<StoredMessages> searching,
@@ -81,7 +87,7 @@ final class FoundMessages implements MessageFinder, AutoCloseable {
         this.nanoClock = nanoClock;
     }
 
-    /** One look. */
+    /** A lookup of messages in one topic. */
     @FunctionalInterface
     private interface Look {
         List<Message> in(TopicView topic) throws InvalidProtocolBufferException;
@@ -133,7 +139,7 @@ final class FoundMessages implements MessageFinder, AutoCloseable {
                                     query.max(),
                                     ""))
                             .messages()) {
-                        // What waits for its time or its transaction has no place yet.
+                        // Skip delayed and half messages, which have no queue offset yet.
                         if (each.offset().isPresent() && each.topicId() == topic.topicId()) {
                             messages.add(message(
                                     each.bytes(), each.queueId(), each.offset().getAsLong(), each.storedMillis()));
@@ -214,7 +220,9 @@ final class FoundMessages implements MessageFinder, AutoCloseable {
         }
     }
 
-    /** For other things that classic clients need looked up; refuses while too much waits. */
+    /**
+     * Returns an executor for other lookups on behalf of remoting clients. It rejects tasks while its queue is full.
+     */
     Executor thread() {
         return task -> threads.executeFor(BROKER.queue, task);
     }

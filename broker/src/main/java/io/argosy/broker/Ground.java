@@ -19,7 +19,7 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What every part of a broker needs: its settings, its clocks, random numbers, and the proof of its identity. */
+/** The dependencies that all broker components share: configuration, clocks, a random generator and credentials. */
 final class Ground {
 
     private static final Logger log = LoggerFactory.getLogger(Ground.class);
@@ -39,10 +39,10 @@ final class Ground {
     final FailureHook failure;
 
     /**
-     * Reads all files that the configuration names.
+     * Loads the secret and certificate files that the configuration names.
      *
-     * @param failure what happens when the replica cannot go on
-     * @throws StartException if one of them cannot be used
+     * @param failure called when the replica cannot continue
+     * @throws StartException if a file is unusable
      */
     Ground(BrokerConfig config, InstantSource wallClock, FailureHook failure) {
         this.config = config;

@@ -12,15 +12,15 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * What must be done now and then and may wait for the disk: makes the applied state durable, so that a restart replays
- * little (D10: every 256 MiB of applied log, and every minute if there is any), and deletes old messages. Retention
- * is checked on a timer and by bytes written, because a fast producer can fill the log between two timer ticks.
+ * Runs periodic tasks that may block on disk I/O. It flushes the applied state, so that a restart replays little (D10:
+ * after 256 MiB of applied log, or after a minute with changes), and enforces retention. Retention is checked both on a
+ * timer and by bytes written, because a fast producer can fill the log between two ticks.
  */
 final class Housekeeping implements AutoCloseable {
 
     static final long FLUSH_BYTES = 256L << 20;
     static final long FLUSH_NANOS = TimeUnit.MINUTES.toNanos(1);
-    /** While the disk is full, a flush tells whether it still is. */
+    /** The flush interval while the disk is full. A successful flush shows that space is available again. */
     private static final long FULL_RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long CHECK_MILLIS = 500;
@@ -39,8 +39,10 @@ final class Housekeeping implements AutoCloseable {
     private long retentionNanos;
 
     /**
-     * @param sample run at each look, twice a second
-     * @param onFatal stops the replica: a store that can't be flushed can't be trusted
+     * Creates the scheduler.
+     *
+     * @param sample a task that runs twice a second
+     * @param onFatal stops the replica, because a store that cannot be flushed cannot be trusted
      */
     Housekeeping(
             BrokerStateMachine machine,
@@ -80,7 +82,7 @@ final class Housekeeping implements AutoCloseable {
         try {
             var unused = thread.schedule(() -> runOrStop(task), delayMillis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            // The replica is shutting down, and still applies its last entries.
+            // The replica is shutting down but is still applying its last entries.
         }
     }
 
@@ -106,13 +108,13 @@ final class Housekeeping implements AutoCloseable {
             machine.flush();
             flushedNanos = nowNanos;
         }
-        // A log at its limit that waits for its next look refuses messages meanwhile.
+        // Check more often when space is short, because a full log rejects sends until the next check.
         if (retention.isShortOfSpace() || nowNanos - retentionNanos >= RETENTION_NANOS) {
             checkRetention();
         }
     }
 
-    /** As {@link Retention#deleteWhatIsOld}, from any thread. */
+    /** Runs {@link Retention#deleteWhatIsOld} on the housekeeping thread. Callable from any thread. */
     CompletableFuture<Boolean> deleteWhatIsOld(Instant time) {
         return CompletableFuture.supplyAsync(() -> retention.deleteWhatIsOld(time), thread);
     }

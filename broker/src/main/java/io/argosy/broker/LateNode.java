@@ -14,9 +14,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node, for parts that must exist before it: the state machine and what listens to it are built first, because the
- * node replays entries into them as soon as it starts. Until {@link #attach} this replica knows of no leader. Times
- * proposals that commit.
+ * A proxy for the Raft node, for components that are created before the node starts. The state machine and its
+ * listeners must exist first, because the node replays entries into them at startup. Until {@link #attach}, proposals
+ * fail as if no leader were known. The proxy also measures commit latency.
  */
 final class LateNode implements RaftNode {
 

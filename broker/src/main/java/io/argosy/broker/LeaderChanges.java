@@ -7,7 +7,7 @@ import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
-/** How often the group got a new leader lately, as far as this replica saw it. Thread-safe. */
+/** Counts the leader changes that this replica has seen in the last ten minutes. Thread-safe. */
 final class LeaderChanges {
 
     static final Duration LATELY = Duration.ofMinutes(10);
@@ -23,7 +23,10 @@ final class LeaderChanges {
         this.nanoClock = nanoClock;
     }
 
-    /** The first leader of this process is no change. The same one in a new term is: it had to be elected. */
+    /**
+     * Records a role change. The first leader that this process sees does not count, but a re-election of the same
+     * leader does.
+     */
     synchronized void roleChanged(RoleChange change) {
         if (change.leader().isEmpty() || (change.leader().equals(leader) && change.term() == leaderTerm)) {
             return;

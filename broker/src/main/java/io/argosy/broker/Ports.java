@@ -60,12 +60,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Where a broker is reached: by operators and their tools, by clients, and by way of name servers. Made before the
- * replica runs, because that takes calls from the others at once; opened after that, for clients last.
+ * Assembles a broker's client and admin listeners. They are created before the Raft node starts, because peers forward
+ * requests to it immediately. They are opened afterwards, the client port last.
  */
 final class Ports {
 
-    /** For sends and acknowledgements under way at a stop; consumers that only wait for messages are cut off. */
+    /** How long a shutdown waits for in-flight sends and acknowledgements. Long polls are cut off. */
     private static final Duration DRAIN = Duration.ofMillis(500);
 
     final ClientPlaneServer plane;
@@ -81,7 +81,7 @@ final class Ports {
     private final BrokerConfig config;
     private final LeaderChanges leaderChanges;
     private final BulkService bulk;
-    /** These two are there before the first question. */
+    /** These two futures complete before the first request arrives. */
     private final CompletableFuture<AdminListener> admin = new CompletableFuture<>();
 
     private final CompletableFuture<StoredMessages> messages = new CompletableFuture<>();
@@ -96,7 +96,7 @@ final class Ports {
         TopicTable topics = state.topics();
         GroupLeadership leadership = leading.leadership();
         leading.clients().onSimpleConsumer((group, read) -> {
-            // A broker group that is alone gets every receive.
+            // Only needed with several broker groups: a single group receives all of the consumer's requests anyway.
             if (!replica.otherGroups.groups().isEmpty()) {
                 leading.consuming().begin(group, read);
             }
@@ -220,14 +220,14 @@ final class Ports {
                 finder,
                 group -> state.progress().settings(group).attemptsInForce(),
                 () -> admin.join().forUsers(),
-                // Older leaders and replicas take some of their requests for others.
+                // Replicas of older versions would misinterpret some remoting requests.
                 () -> state.features().lacks(Feature.USERS_OF_CLIENTS),
                 new RemotingProducerGate(
                         replica.rights, replica.quotas, replica.ground.secret, state.features(), replica.timers),
                 HostResolver.SYSTEM);
     }
 
-    /** Calls of operators, which end by themselves. */
+    /** Returns the admin service for the client port. Its calls are unary, so it has no streams to end. */
     private StreamService operators() {
         return new StreamService() {
             @Override
@@ -241,9 +241,9 @@ final class Ports {
     }
 
     /**
-     * Operators and the other replicas can ask from now on.
+     * Opens the admin port for operators and the other replicas.
      *
-     * @param askedTransactions how often producers were asked about them
+     * @param askedTransactions the number of status checks sent for each open transaction
      */
     AdminListener openForTools(
             AskedTransactions askedTransactions,
@@ -284,7 +284,7 @@ final class Ports {
         }
     }
 
-    /** How the replica stands with clients, name servers and peers, for operators. */
+    /** Adds the state of registration, clients, peers and the disk to a {@code DescribeReplica} response. */
     private void describe(Registrar registrar, DescribeReplicaResponse.Builder response) {
         Ground ground = replica.ground;
         registrar
@@ -314,7 +314,7 @@ final class Ports {
                 .setDiskBytes(config.dataFolder().toFile().getTotalSpace());
     }
 
-    /** Clients can connect from now on. */
+    /** Opens the client port. */
     void openForClients(Lifecycle lifecycle) {
         try {
             plane.start();
@@ -335,7 +335,7 @@ final class Ports {
         }
     }
 
-    /** For people; empty while the broker group belongs to the cluster. */
+    /** Returns a message for operators if the broker group was removed from the cluster. */
     Optional<String> gone() {
         return replica.state.topics().stage() == Stage.GONE
                 ? Optional.of("broker group " + config.group() + " was removed from the cluster: stop this process")
@@ -347,7 +347,10 @@ final class Ports {
         bulk.end();
     }
 
-    /** A leader knows whom it reaches; a follower knows itself and its leader. */
+    /**
+     * Returns the replicas for routes. The leader marks reachable peers as connected; a follower marks only itself and
+     * its leader.
+     */
     private List<RouteSource.Replica> replicas() {
         RaftStatus status = replica.node.status();
         Optional<Set<Integer>> classic = replica.otherGroups.takeClassicClients();
@@ -373,8 +376,8 @@ final class Ports {
     }
 
     /**
-     * It is catching up, and keeps its client port closed. One that does not tell how far it is, is taken as it always
-     * was.
+     * Returns whether the peer is still catching up and so keeps its client port closed. A peer that reports no applied
+     * index counts as caught up.
      */
     private static boolean lacksMuch(RaftStatus.PeerStatus peer, RaftStatus status) {
         return peer.appliedIndex() > 0 && status.commitIndex() - peer.appliedIndex() > CatchingUp.MUCH_TO_A_LEADER;
@@ -385,7 +388,7 @@ final class Ports {
         return voters - 1 > voters / 2;
     }
 
-    /** For the push consumers of a group. */
+    /** Returns the client settings for a group's push consumers, including the group's retry policy. */
     static SettingsPolicy settingsOf(GroupSettings group) {
         SettingsPolicy all = SettingsPolicy.DEFAULT;
         return group.attempts().isEmpty() && group.delays().isEmpty()

@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** What name servers hear of a broker. */
+/** Connects the broker's state to the {@link Registrar}, which reports it to the name servers. */
 final class Registration {
 
     final Registrar registrar;
@@ -77,7 +77,7 @@ final class Registration {
         return all;
     }
 
-    /** From now on name servers hear of each change. */
+    /** Starts registering with the name servers and reporting each change. */
     void start() {
         leading.leadership().onChange(registrar::standingChanged);
         ports.catchingUp.whenOver(registrar::standingChanged);
@@ -88,8 +88,8 @@ final class Registration {
     }
 
     /**
-     * Only a leader that serves claims the term at the name servers. A replica that is no member registers nothing, nor
-     * does one that lacks what the group has, while that has a leader.
+     * Returns the Raft state to register. Returns empty if this replica is not a member, or is still catching up with a
+     * leader. Only a leader that is ready to serve claims the term.
      */
     private Optional<Standing> standing() {
         View view = leading.leadership().view();

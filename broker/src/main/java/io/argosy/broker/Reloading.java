@@ -16,15 +16,18 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads the configuration again. {@code raft.maxBytes} changes at once; other keys need a restart, and are named. */
+/**
+ * Reloads the configuration at runtime. A change of {@code raft.maxBytes} takes effect immediately. Other changed keys
+ * are reported as needing a restart.
+ */
 final class Reloading {
 
     private static final Logger log = LoggerFactory.getLogger(Reloading.class);
 
     /**
-     * Where the configuration of a process comes from.
+     * The source of a process's configuration.
      *
-     * @param again throws {@link ConfigException}
+     * @param again reads the configuration again, and throws {@link ConfigException} if it is invalid
      */
     record Source(Config atStart, Supplier<Config> again) {}
 
@@ -33,7 +36,11 @@ final class Reloading {
     private final RaftServer raft;
     private final long segmentBytes;
 
-    /** @param source empty for a broker within another program */
+    /**
+     * Creates the reloader.
+     *
+     * @param source the configuration source; empty for an embedded broker
+     */
     Reloading(Optional<Source> source, Replica replica, RaftServer raft) {
         this.source = source;
         this.limit = replica.folder.logLimit;
@@ -41,7 +48,7 @@ final class Reloading {
         this.segmentBytes = replica.ground.raftConfig.storage().segmentBytes();
     }
 
-    /** One at a time: the limit stands in two places. */
+    /** Reloads the configuration. Synchronized, because the size limit is updated in both Raft and retention. */
     synchronized ReloadResponse reload(boolean mayDelete) {
         if (source.isEmpty()) {
             return refusal("this broker is embedded in another program, such as 'argosy dev', and has no"
@@ -76,12 +83,12 @@ final class Reloading {
         return answer.build();
     }
 
-    /** A smaller log needs smaller files, whose size is set at the start. */
+    /** Returns whether the limit works with the current segment size, which is fixed at startup. */
     private boolean suitsSegments(long maxBytes) {
         return BrokerKeys.segmentBytes(segmentBytes, maxBytes) == segmentBytes;
     }
 
-    /** That the limit deletes messages which the present one keeps. */
+    /** Returns a warning if the new limit would delete messages that the current limit retains. */
     private Optional<String> loss(long maxBytes) {
         RaftStatus status = raft.status();
         long room = limit.roomWith(maxBytes).logBytesMax(status.logBytes(), status.spareBytes());

@@ -40,14 +40,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A replica of its group: its data folder, the state in it, and the node, which votes, replicates and applies once it
- * {@link #run}s. Beside them, what all floors share: metrics, memory and timers.
+ * Assembles one replica: its data directory, its replicated state, and the Raft node that {@link #run} starts. It also
+ * holds the metrics, memory budgets and timers that all layers share.
  */
 final class Replica {
 
     private static final Logger log = LoggerFactory.getLogger(Replica.class);
 
-    /** Of heap for each connection of a client, with what is done for it. */
+    /** The estimated heap usage of one client connection. */
     private static final int CONNECTION_BYTES = 32 << 10;
 
     final Ground ground;
@@ -63,7 +63,7 @@ final class Replica {
     final LateNode node;
     final MessageLog messageLog;
     final OtherGroups otherGroups;
-    /** The next three follow the settings that the cluster shares. */
+    /** The next three components are updated from the replicated cluster settings. */
     final ClientRights rights;
 
     final ClientNamespaces namespaces = new ClientNamespaces();
@@ -74,7 +74,11 @@ final class Replica {
     private final LateServices peerServices = new LateServices();
     private final ThreadLoops loops;
 
-    /** @throws StartException with what to do about a port or a folder that cannot be used */
+    /**
+     * Opens the data directory and the metrics port.
+     *
+     * @throws StartException if either is unusable; its message says how to fix the problem
+     */
     Replica(Ground ground, Disk disk, Lifecycle lifecycle) {
         this.ground = ground;
         BrokerConfig config = ground.config;
@@ -123,7 +127,7 @@ final class Replica {
         timers = lifecycle.add("timers", new ScheduledTimers("client-timers-" + ground.self));
     }
 
-    /** The floor on which it leads; made before it runs, because that hears of every entry that is applied. */
+    /** Creates the leader layer. Call this before {@link #run}, because that layer must see every applied entry. */
     Leading leading(Lifecycle lifecycle) {
         BrokerConfig config = ground.config;
         return new Leading(
@@ -173,10 +177,10 @@ final class Replica {
     }
 
     /**
-     * Starts the node.
+     * Starts the Raft node.
      *
-     * @param relay takes calls of clients from the other replicas
-     * @return the node itself, which the lifecycle closes
+     * @param relay the service that accepts client requests forwarded by other replicas
+     * @return the node, which the lifecycle closes
      */
     RaftServer run(ServerServiceDefinition relay, Lifecycle lifecycle) {
         peerServices.add(relay);

@@ -11,17 +11,20 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Where a replica is reached.
+ * The advertised addresses of a replica.
  *
- * @param client by clients; published in routes, so it must mean the same everywhere
- * @param peer by the other replicas
- * @param admin by tools and by the other replicas
+ * @param client the address for clients; it is published in routes, so it must be valid on every machine
+ * @param peer the address for Raft traffic from the other replicas
+ * @param admin the address for admin requests from tools and other replicas
  */
 public record ReplicaAddresses(HostPort client, HostPort peer, HostPort admin) {
 
     private static final ValueType<Integer> ID = ValueType.integer(1, 1023);
 
-    /** {@code 1.client=host:port,1.peer=host:port,1.admin=host:port,2.client=...}, in a file a map of maps. */
+    /**
+     * Parses {@code 1.client=host:port,1.peer=host:port,1.admin=host:port,2.client=...}, or the equivalent nested map
+     * in a file.
+     */
     static final ValueType<SortedMap<Integer, ReplicaAddresses>> MAP = ValueType.of(
             "map",
             "for each replica id (1 to 1023): client, peer and admin = host:port",

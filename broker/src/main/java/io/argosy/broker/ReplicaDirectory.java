@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * The addresses of the group's replicas: those of the configuration, and for replicas that were added later those of
- * the membership. Removed replicas are not in it.
+ * Looks up the addresses of the group's replicas: in the configuration, or in the Raft membership for replicas that
+ * were added later. Removed replicas are not advertised.
  */
 final class ReplicaDirectory {
 
@@ -25,7 +25,11 @@ final class ReplicaDirectory {
     private final Map<ReplicaId, InetSocketAddress> peers;
     private final Supplier<RaftStatus> status;
 
-    /** @param peers as configured, overrides included */
+    /**
+     * Creates the lookup.
+     *
+     * @param peers the configured peer addresses, with overrides applied
+     */
     ReplicaDirectory(BrokerConfig config, Map<ReplicaId, InetSocketAddress> peers, Supplier<RaftStatus> status) {
         this.config = config;
         this.peers = Map.copyOf(peers);
@@ -47,7 +51,10 @@ final class ReplicaDirectory {
                 .or(() -> member(id).flatMap(m -> service(m, ADMIN)));
     }
 
-    /** For clients, tools and name servers; by ascending id while there are no members yet. */
+    /**
+     * Returns the addresses advertised to clients, tools and name servers. Before the group has a membership, returns
+     * the configured replicas by ascending ID.
+     */
     List<ReplicaAddress> advertised(RaftStatus now) {
         return now.membership()
                 .map(membership -> membership.members().stream()

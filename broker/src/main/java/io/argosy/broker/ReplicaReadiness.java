@@ -7,11 +7,11 @@ import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
 /**
- * Ready: a leader is known, and this replica has caught up with the group since its start. Later lag does not
- * matter: every replica serves every call, and a replica that forwards is as good as another.
+ * The readiness check of a replica. A replica is ready if it knows a leader and has caught up once since it started.
+ * Later lag does not matter, because every replica can forward any request to the leader.
  *
- * @param isMember whether a replica with the id belongs to the group, as others tell it
- * @param turnedAway why a peer does not let this replica in, if one doesn't
+ * @param isMember tests whether name servers list the replica ID as a member of the group
+ * @param turnedAway the reason why a peer rejects this replica's connections, if any
  */
 record ReplicaReadiness(
         Supplier<RaftStatus> status,
@@ -19,7 +19,10 @@ record ReplicaReadiness(
         Supplier<Optional<String>> turnedAway,
         CatchingUp catchingUp) {
 
-    /** Consumers are served on, and sends are forwarded if another replica has room. */
+    /**
+     * Returns a warning if the disk is full. The replica stays ready: it still serves consumers, and forwards sends if
+     * another replica has space.
+     */
     Optional<String> note() {
         return status.get().diskFull()
                 ? Optional.of("disk full, or the log has reached raft.maxBytes: this replica rejects new messages. Free"
@@ -28,7 +31,7 @@ record ReplicaReadiness(
                 : Optional.empty();
     }
 
-    /** What is missing, for people; empty if nothing. */
+    /** Returns why the replica is not ready, or empty if it is ready. */
     Optional<String> problem() {
         RaftStatus now = status.get();
         if (now.failure().isPresent()) {

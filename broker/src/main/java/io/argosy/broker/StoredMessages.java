@@ -15,7 +15,9 @@ import io.argosy.raft.RaftStatus;
 import io.argosy.server.process.Lifecycle;
 import java.util.Set;
 
-/** Finds messages of this replica. What it keeps on disk is made from the log, and may be lost. */
+/**
+ * Assembles the message search of this replica. Its on-disk index is derived from the log and can be deleted safely.
+ */
 final class StoredMessages implements AdminParts.Messages {
 
     private final RaftNode node;
@@ -64,7 +66,9 @@ final class StoredMessages implements AdminParts.Messages {
         return explaining.life(id, group);
     }
 
-    /** A new replica gets the newest messages first: until it has all of them, others answer. */
+    /**
+     * Rejects searches on a follower that is still backfilling older entries, so that the caller tries another replica.
+     */
     private void requireOlderLog() {
         RaftStatus status = node.status();
         if (status.hollow() && !status.leading()) {

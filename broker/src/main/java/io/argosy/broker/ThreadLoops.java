@@ -11,7 +11,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/** Loops on threads of their own. The caller that asks for a loop or a timer must close it. */
+/**
+ * Creates event loops and timers that run on their own threads. The caller must close each loop or timer that it
+ * requests.
+ */
 final class ThreadLoops implements Loops, AutoCloseable {
 
     private static final int WORKERS = 2;
@@ -22,8 +25,10 @@ final class ThreadLoops implements Loops, AutoCloseable {
     private final ExecutorService workers;
 
     /**
-     * @param suffix of the threads' names
-     * @param onFatal stops the replica: a leader without its loop would answer no call
+     * Creates the factory and its worker pool.
+     *
+     * @param suffix the suffix of the thread names
+     * @param onFatal stops the replica, because a leader whose loop has died cannot serve requests
      */
     ThreadLoops(String suffix, LongSupplier nanoClock, Consumer<Throwable> onFatal) {
         this.suffix = suffix;

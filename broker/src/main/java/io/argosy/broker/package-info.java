@@ -1,6 +1,6 @@
 /**
- * The broker process: wiring only. {@code BrokerMain} reads the configuration, {@code Broker} puts together the
- * replica, the floor on which it leads, and its ports.
+ * Starts and wires the broker process. {@code BrokerMain} reads the configuration, and {@code Broker} assembles the
+ * Raft replica, the leader layer and the network listeners.
  */
 @NullMarked
 package io.argosy.broker;

@@ -41,10 +41,10 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** The metrics of one broker. Gauges are read when the metrics are scraped, and cost nothing before. */
+/** Registers the metrics of one broker. Gauges are evaluated only during a scrape. */
 public final class BrokerMetrics {
 
-    /** Histograms of latencies: from a fast fsync to what a client gives up on. */
+    /** The bucket boundaries of latency histograms, from a fast fsync to a client timeout. */
     private static final Duration[] LATENCIES = {
         Duration.ofNanos(100_000),
         Duration.ofNanos(250_000),
@@ -63,13 +63,13 @@ public final class BrokerMetrics {
     };
 
     /**
-     * Refusals that are the broker's trouble and not the client's mistake: counted from 0, so that the first one shows
-     * as a rise.
+     * Error codes that indicate a broker problem, not a client mistake. Their counters are registered at 0, so that the
+     * first error shows as an increase.
      */
     private static final List<Code> TROUBLE =
             List.of(Code.TOO_MANY_REQUESTS, Code.HA_NOT_AVAILABLE, Code.INTERNAL_ERROR);
 
-    /** Alerts go by them, and the description of a replica has no field that tells the same. */
+    /** The gauges that alerts use and that have no equivalent field in a {@code DescribeReplica} response. */
     private static final Set<String> TOLD = Set.of(
             "argosy.client.connections",
             "argosy.client.connections.max",
@@ -94,7 +94,7 @@ public final class BrokerMetrics {
                 .register(registry);
     }
 
-    /** The disk, with its fsyncs timed. */
+    /** Wraps the disk so that its fsyncs are timed. */
     public Disk metered(Disk disk) {
         return new MeteredDisk(
                 disk,
@@ -102,14 +102,14 @@ public final class BrokerMetrics {
                 nanoClock);
     }
 
-    /** Takes the times from proposal to application, in nanoseconds. */
+    /** Returns a recorder for the latency from proposal to apply, in nanoseconds. */
     public LongConsumer commits() {
         Timer latency =
                 latency("argosy.raft.commit.latency", "From proposal to application, on the leader", Tags.empty());
         return nanos -> latency.record(nanos, TimeUnit.NANOSECONDS);
     }
 
-    /** The calls, timed, with refusals and delivered messages counted. */
+    /** Wraps the RPC handlers so that they record latency, errors and delivered messages. */
     public Map<String, ClientCall> metered(Map<String, ClientCall> calls) {
         Counter delivered = Counter.builder("argosy.deliver")
                 .description("Messages handed to consumers by this replica as the leader")
@@ -120,7 +120,7 @@ public final class BrokerMetrics {
         return metered;
     }
 
-    /** Times the batches of the bulk plane, and counts refusals, under the method {@code Produce}. */
+    /** Returns a meter for the latency and errors of streamed batches, under the method name {@code Produce}. */
     public ProduceMeter produce() {
         Timer latency = callLatency("Produce");
         return (code, tookNanos) -> {
@@ -132,7 +132,7 @@ public final class BrokerMetrics {
         };
     }
 
-    /** Counts what waited, and what was refused, because of the quotas of users. */
+    /** Returns a meter that counts the requests throttled or rejected by user quotas. */
     public QuotaMeter quotas() {
         return (user, quota) -> new QuotaMeter.Counts(
                 quotaCounter("argosy.user.slowed", "Calls and batches that waited because of a quota", user, quota)
@@ -169,7 +169,7 @@ public final class BrokerMetrics {
                 .register(registry);
     }
 
-    /** Counts every time this replica hears of a new leader. */
+    /** Increments the leader change counter if the role change names a new leader. */
     public void countLeaderChanges(RoleChange change, ReplicaId self) {
         boolean news = change.role() == Role.LEADER
                 || change.leader().filter(leader -> !leader.equals(self)).isPresent();
@@ -179,10 +179,10 @@ public final class BrokerMetrics {
     }
 
     /**
-     * What Raft says of itself.
+     * Registers the Raft gauges.
      *
-     * @param peers while the replica belongs to no group yet
-     * @return to be run twice a second: remembers how the log grows, for the lag in seconds, and the group's members
+     * @param peers the configured peers, used until the replica belongs to a group
+     * @return a task to run twice a second, which samples the log end for follower lag and tracks membership changes
      */
     public Runnable raft(Supplier<RaftStatus> status, Collection<ReplicaId> peers) {
         for (Role role : Role.values()) {
@@ -227,7 +227,7 @@ public final class BrokerMetrics {
         return new PeerMetrics(registry, status, peers, nanoClock);
     }
 
-    /** How this machine's clock compares with those of the other replicas. */
+    /** Registers the gauge for this machine's clock skew relative to the other replicas. */
     public void clock(Supplier<GroupClock.Standing> standing) {
         gauge(
                 "argosy.clock.ahead.seconds",
@@ -235,7 +235,7 @@ public final class BrokerMetrics {
                 () -> standing.get().aheadMillis() / 1000.0);
     }
 
-    /** Whether name servers send clients here. */
+    /** Registers the gauges for this replica's registration with each name server. */
     public void registration(
             Collection<String> nameServers, Predicate<String> accepts, Predicate<String> refusesSecret) {
         for (String nameServer : nameServers) {
@@ -252,7 +252,7 @@ public final class BrokerMetrics {
         }
     }
 
-    /** What the reading of all files at rest found. */
+    /** Registers the metrics of the scrubber, which verifies all stored files. */
     public void scrub(Supplier<ScrubStatus> status) {
         gauge(
                 "argosy.scrub.running",
@@ -282,24 +282,24 @@ public final class BrokerMetrics {
                 () -> status.get().open().size());
     }
 
-    /** How full the file system of the data folder is. */
+    /** Registers the gauge for the free space on the data directory's file system. */
     public void disk(Path dataFolder) {
         gauge("argosy.disk.free.ratio", "Free share of the file system that holds the data folder", () -> {
-            // Of a folder that cannot be looked at both are 0, and their ratio is what Prometheus calls unknown.
+            // For an inaccessible directory both values are 0, so the gauge reports NaN.
             File folder = dataFolder.toFile();
             return (double) folder.getUsableSpace() / folder.getTotalSpace();
         });
     }
 
-    /** As {@link GroupMetrics}; to be run before each scrape. */
+    /** Registers the {@link GroupMetrics}, and returns a task to run before each scrape. */
     public Runnable groups(GroupMetrics.Sources sources) {
         return new GroupMetrics(registry, sources)::update;
     }
 
     /**
-     * Delayed messages and open transactions.
+     * Registers the gauges for delayed messages and open transactions.
      *
-     * @param leading others may be catching up, and would take for late what was delivered long ago
+     * @param leading whether this replica is the leader; a lagging follower would report delivered messages as overdue
      */
     public void waiting(WaitingMessages waiting, BooleanSupplier leading, InstantSource clock) {
         gauge(
@@ -319,7 +319,7 @@ public final class BrokerMetrics {
                 () -> leading.getAsBoolean() ? trouble.parked() : 0);
     }
 
-    /** Heap for what clients hold and backlogs contain, by use. */
+    /** Registers the gauges for the heap used by in-flight messages and backlogs, by purpose. */
     public void workingMemory(WorkingMemory memory) {
         for (WorkingMemory.Use use : WorkingMemory.Use.values()) {
             gauge(
@@ -331,7 +331,7 @@ public final class BrokerMetrics {
         gauge("argosy.working.memory.bytes.max", "How much of it there may be in all", memory::maxBytes);
     }
 
-    /** For operators' tools, so that they see what an alert sees. */
+    /** Returns the gauges that alerts use, so that admin tools can show the same values. */
     public List<GaugeValue> told() {
         List<GaugeValue> told = new ArrayList<>();
         registry.forEachMeter(meter -> {
@@ -349,16 +349,16 @@ public final class BrokerMetrics {
         return told;
     }
 
-    /** A total that is counted elsewhere. */
+    /** Registers a counter whose value another component maintains. */
     public void total(String name, String description, LongSupplier total) {
-        // The registry holds suppliers by weak references: without another reference this one would be collected, and
-        // the total be 0.
+        // The registry holds its state object weakly. Passing the supplier itself would let it be collected, and the
+        // counter would read 0.
         FunctionCounter.builder(name, this, metrics -> total.getAsLong())
                 .description(description)
                 .register(registry);
     }
 
-    /** A value that is looked up with each scrape. */
+    /** Registers a gauge that is evaluated on each scrape. */
     public void gauge(String name, String description, DoubleSupplier value) {
         gauge(name, description, Tags.empty(), value);
     }

@@ -8,21 +8,21 @@ import java.util.Deque;
 import java.util.Iterator;
 
 /**
- * By how much time followers lag, as the leader sees it: how long ago its log ended where the follower's copy ends now.
- * Remembers the end of the log at each sample, so that the answer is as fine as the samples are close. Thread-safe.
+ * Estimates follower lag in seconds on the leader: how long ago the leader's log ended where the follower's log ends
+ * now. The resolution is the sampling interval. Thread-safe.
  */
 final class FollowerLag {
 
-    /** Five minutes of samples; a follower that lags by more is shown as lagging by these. */
+    /** Five minutes of samples, which is also the largest lag that can be reported. */
     private static final int SAMPLES_MAX = 600;
 
-    // Guarded by this: a timer adds samples, and scrapes read them, neither often.
+    // Guarded by this. A timer adds samples and scrapes read them, both infrequently.
     private final Deque<Sample> samples = new ArrayDeque<>();
     private long term;
 
     private record Sample(long atNanos, long lastIndex) {}
 
-    /** Call twice a second. */
+    /** Records the current end of the log. Call it twice a second. */
     synchronized void sample(RaftStatus status, long nowNanos) {
         if (!status.leading() || status.term() != term) {
             samples.clear();
@@ -37,7 +37,7 @@ final class FollowerLag {
         samples.addLast(new Sample(nowNanos, status.lastIndex()));
     }
 
-    /** 0 for a follower that has everything, and on a replica that does not lead. */
+    /** Returns the follower's lag, or 0 if it is caught up or this replica is not the leader. */
     synchronized double seconds(RaftStatus status, ReplicaId peer, long nowNanos) {
         if (!status.leading() || status.term() != term || samples.isEmpty()) {
             return 0;

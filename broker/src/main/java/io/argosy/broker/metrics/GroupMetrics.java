@@ -25,14 +25,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lag, hand-outs and losses of consumer groups, by group and topic. Looks at every queue that a group has progress in,
- * so it is done only for a scrape. Counters begin with the group, at 0: Prometheus takes a first value for no increase.
+ * The metrics for lag, in-flight messages and lost messages, by consumer group and topic. An update visits every
+ * consumed queue, so it runs only for a scrape. Counters start at 0 when a group appears, because Prometheus does not
+ * count a first sample as an increase.
  */
 public final class GroupMetrics {
 
     private static final Logger log = LoggerFactory.getLogger(GroupMetrics.class);
 
-    /** Pairs of group and topic; what a scrape can bear. */
+    /** The maximum number of (consumer group, topic) pairs in a scrape. */
     static final int PAIRS_MAX = 10_000;
 
     private final Sources sources;
@@ -47,12 +48,12 @@ public final class GroupMetrics {
     private final AtomicInteger leftOut = new AtomicInteger();
 
     /**
-     * Where the values come from.
+     * The data sources of the metrics.
      *
-     * @param losses those of all groups, the largest first; for groups that have no metrics of their own
-     * @param deadLetters how many a group has had in all
-     * @param refused groups of which a consumer has a filter that is refused; nothing may be stored of them yet
-     * @param waits whether everything fails in a group, by its name and the id of a topic
+     * @param losses the messages deleted unread for all groups, largest first; used for groups beyond the pair limit
+     * @param deadLetters returns the total number of a group's dead-letter messages
+     * @param refused the groups in which a consumer's filter was rejected; they may have no stored state yet
+     * @param waits tests, by group name and topic ID, whether the group is backing off because all messages fail
      */
     public record Sources(
             GroupViews groups,
@@ -84,13 +85,13 @@ public final class GroupMetrics {
         this.filterRefused = MultiGauge.builder("argosy.group.filter.refused")
                 .description("1 while a consumer of the group gets nothing of a topic, because its filter is refused")
                 .register(registry);
-        // Prometheus takes a counter that falls for a new process.
+        // Never decreases, because Prometheus would interpret that as a process restart.
         this.deletedUnread = new Totals(
                 registry,
                 "argosy.group.deleted.unread",
                 "Messages that were deleted before the group had read them",
                 Math::max);
-        // It falls if the topic with the letters is deleted.
+        // Decreases if the dead-letter topic is deleted.
         this.deadLetters = new Totals(
                 registry,
                 "argosy.group.dead.letters",
@@ -167,7 +168,7 @@ public final class GroupMetrics {
         return Tags.of("group", group, "topic", topic);
     }
 
-    /** Said once each time it begins. */
+    /** Records the number of omitted groups, and logs a warning when it rises from 0. */
     private void leaveOut(int count, int told) {
         if (leftOut.getAndSet(count) == 0 && count > 0) {
             log.warn(

@@ -12,16 +12,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/** Times a call and counts what it was refused with. Looks at the first bytes of answers alone. */
+/**
+ * Wraps an RPC handler to record its latency and count its error codes. It inspects only the first bytes of each
+ * response.
+ */
 record MeteredCall(LeaderCall call, Timer latency, Consumer<String> refused, Counter delivered, LongSupplier nanoClock)
         implements LeaderCall {
 
-    /** All responses of the protocol begin with {@code Status status = 1}, and a status with {@code Code code = 1}. */
+    /**
+     * Every response of the protocol starts with {@code Status status = 1}, and every status with {@code Code code =
+     * 1}.
+     */
     private static final byte STATUS_FIELD = 0x0a;
 
     private static final byte CODE_FIELD = 0x08;
 
-    /** Answers that deliver begin with {@code Message message = 2}. */
+    /** A response that delivers a message starts with {@code Message message = 2}. */
     private static final byte MESSAGE_FIELD = 0x12;
 
     @Override
@@ -29,7 +35,7 @@ record MeteredCall(LeaderCall call, Timer latency, Consumer<String> refused, Cou
         call.handle(context, request, new MeteredSink(sink, nanoClock.getAsLong()));
     }
 
-    /** The code of the status an answer begins with; 0 if it begins with something else. */
+    /** Returns the status code at the start of a response, or 0 if the response does not start with one. */
     static int code(ByteString response) {
         int codeAt = statusStart(response);
         if (codeAt < 0) {
@@ -46,7 +52,7 @@ record MeteredCall(LeaderCall call, Timer latency, Consumer<String> refused, Cou
         return 0;
     }
 
-    /** Position of the code inside; -1 if there is none. */
+    /** Returns the byte position of the status code, or -1 if there is none. */
     private static int statusStart(ByteString response) {
         if (response.size() < 4 || response.byteAt(0) != STATUS_FIELD) {
             return -1;

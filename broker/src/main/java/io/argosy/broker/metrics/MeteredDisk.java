@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** Times fsyncs. */
+/** A disk wrapper that records the latency of each fsync. */
 final class MeteredDisk extends ForwardingDisk {
 
     private final Timer fsync;

@@ -20,8 +20,8 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
 /**
- * What the leader knows of each other replica, for those that belong to the group now: replicas are added and removed
- * while it runs. Run twice a second, by one thread.
+ * The leader's lag and reachability gauges for each other replica. Gauges are added and removed as the membership
+ * changes. One thread runs this task twice a second.
  */
 final class PeerMetrics implements Runnable {
 
@@ -32,7 +32,11 @@ final class PeerMetrics implements Runnable {
     private final FollowerLag followerLag = new FollowerLag();
     private final Map<ReplicaId, List<Gauge>> shown = new HashMap<>();
 
-    /** @param configured the peers while the replica belongs to no group yet */
+    /**
+     * Registers the initial gauges.
+     *
+     * @param configured the peers to report until the replica belongs to a group
+     */
     PeerMetrics(
             MeterRegistry registry,
             Supplier<RaftStatus> status,
@@ -99,7 +103,7 @@ final class PeerMetrics implements Runnable {
                 .register(registry);
     }
 
-    /** 0 on a replica that does not lead: it knows nothing of its peers. */
+    /** Returns a value of the peer's status, or 0 if this replica is not the leader and so has no peer status. */
     private static long known(RaftStatus status, ReplicaId peer, ToLongFunction<PeerStatus> value) {
         return status.leading()
                 ? status.peers().stream()

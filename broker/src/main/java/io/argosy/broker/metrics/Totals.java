@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongBinaryOperator;
 
-/** Counters of one name whose totals are known elsewhere: one for each set of tags, as long as that is told. */
+/**
+ * A family of counters with one name, whose values are maintained elsewhere. A counter exists as long as updates
+ * include its set of tags.
+ */
 final class Totals {
 
     private record Series(FunctionCounter counter, AtomicLong total) {}
@@ -20,7 +23,11 @@ final class Totals {
     private final LongBinaryOperator change;
     private final Map<Tags, Series> series = new HashMap<>();
 
-    /** @param change the total to show, from the one shown before and the new one */
+    /**
+     * Creates an empty family.
+     *
+     * @param change computes the value to report from the previous value and the new one
+     */
     Totals(MeterRegistry registry, String name, String description, LongBinaryOperator change) {
         this.registry = registry;
         this.name = name;

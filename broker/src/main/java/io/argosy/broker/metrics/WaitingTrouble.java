@@ -7,15 +7,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * What waits for longer than it should. Looks into the store, so it is asked only for a scrape. Each look begins where
- * the last one found something: before that lie only messages that are gone, and the store would have to pass them.
+ * Computes the gauges for overdue delayed messages and parked transactions. It scans the state store, so it runs only
+ * during a scrape. Each scan starts near the first hit of the previous scan, to avoid iterating over deleted rows.
  */
 final class WaitingTrouble {
 
-    /** A look at more takes too long for a scrape, and says no more. */
+    /** The limit of the count of parked transactions. Counting more would make a scrape too slow. */
     static final int PARKED_MAX = 10_000;
 
-    /** So much earlier than the clock of this process says may a message be due that comes now. */
+    /** The allowed clock skew: a new message may be due this much earlier than the local time. */
     private static final long CLOCKS_DIFFER_MILLIS = 60_000;
 
     private final WaitingMessages waiting;
@@ -28,7 +28,7 @@ final class WaitingTrouble {
         this.clock = clock;
     }
 
-    /** Since the first message should have been delivered; 0 if none is late. */
+    /** Returns how many seconds ago the earliest delayed message became due, or 0 if none is overdue. */
     synchronized double overdueSeconds() {
         if (waiting.totals().messages() == 0) {
             return 0;
@@ -39,7 +39,7 @@ final class WaitingTrouble {
         return Math.max(0, nowMillis - nextMillis) / 1e3;
     }
 
-    /** Transactions whose producers could have had all questions. */
+    /** Counts the open transactions that are old enough to have used up all their status checks. */
     synchronized int parked() {
         AtomicInteger parked = new AtomicInteger();
         if (waiting.totals().messages() > 0) {

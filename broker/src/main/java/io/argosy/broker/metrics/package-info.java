@@ -1,6 +1,6 @@
 /**
- * Names and units of every metric of a broker. Measures from outside, by standing in front of what it measures; what it
- * measures does not know.
+ * Defines the names and units of the broker's metrics, starting at {@link BrokerMetrics}. Components are measured by
+ * wrapping or polling them, so they do not depend on this package.
  */
 @NullMarked
 package io.argosy.broker.metrics;

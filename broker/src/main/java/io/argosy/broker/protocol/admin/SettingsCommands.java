@@ -127,7 +127,8 @@ record SettingsCommands(AdminParts parts, InstantSource clock) {
         try {
             return Optional.of(ClusterSettings.parseFrom(settings.content()));
         } catch (InvalidProtocolBufferException e) {
-            return Optional.empty(); // Written by a newer version. Users were authenticated against the previous settings.
+            return Optional
+                    .empty(); // Written by a newer version. Users were authenticated against the previous settings.
         }
     }
 
