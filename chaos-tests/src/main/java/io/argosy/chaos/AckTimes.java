@@ -2,10 +2,10 @@ package io.argosy.chaos;
 
 import java.util.Arrays;
 
-/** When acknowledgements arrived, so that the longest silence around a fault can be told. Thread-safe. */
+/** Records when send acknowledgements arrived, to measure the longest write gap around a fault. Thread-safe. */
 public final class AckTimes {
 
-    /** Acknowledgements are recorded a little out of order, by no more than so many places. */
+    /** The maximum number of array positions by which a timestamp can be recorded out of order. */
     private static final int DISORDER = 10_000;
 
     private long[] nanos = new long[1024];
@@ -28,10 +28,7 @@ public final class AckTimes {
                 .count();
     }
 
-    /**
-     * The longest time between two acknowledgements of which the later one arrived in (from, to]; 0 if fewer than two
-     * arrived.
-     */
+    /** Returns the longest gap between consecutive acknowledgements that ends in (from, to], or 0 if there is none. */
     public synchronized long longestGapNanos(long fromNanos, long toNanos) {
         long[] sorted = Arrays.copyOfRange(nanos, firstNear(fromNanos), count);
         Arrays.sort(sorted);
@@ -45,7 +42,10 @@ public final class AckTimes {
         return longest;
     }
 
-    /** All that were recorded before this one arrived before that time, and so did this one if there is any. */
+    /**
+     * Returns the index at which a scan must start. All timestamps before that index are no later than
+     * {@code fromNanos}.
+     */
     private int firstNear(long fromNanos) {
         int first = count;
         for (int earlier = 0; first > 0 && earlier < DISORDER; first--) {

@@ -21,8 +21,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The replicas' admin ports, connected ahead: {@code argosy raft transfer} does the same, but the start of a process
- * takes a core away from what is measured.
+ * Keeps connections to the replicas' admin ports. It is used instead of the CLI because starting a CLI process takes
+ * CPU away from the cluster being measured.
  */
 public final class AdminPort implements AutoCloseable {
 
@@ -37,7 +37,7 @@ public final class AdminPort implements AutoCloseable {
         }
     }
 
-    /** Returns once another replica leads. */
+    /** Transfers leadership and returns when another replica is the leader. */
     void transferLeadership(Cluster cluster, int leader) {
         AdminStatus status = of(cluster, leader)
                 .transferLeadership(TransferLeadershipRequest.getDefaultInstance())
@@ -47,7 +47,7 @@ public final class AdminPort implements AutoCloseable {
         }
     }
 
-    /** For one call. */
+    /** Returns an admin stub for the replica. The stub has a deadline, so use it for one request only. */
     public AdminBlockingStub of(Cluster cluster, int replica) {
         return AdminGrpc.newBlockingStub(connect(cluster, replica))
                 .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);

@@ -32,7 +32,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Fills a log, then exchanges every replica of the group under a steady load, and counts the sends that failed. */
+/**
+ * Tests replica catch-up: fills the log, replaces every replica under a steady load, and counts failed and lost sends.
+ */
 @Command(name = "catchup", mixinStandardHelpOptions = true)
 public final class Catchup implements Callable<Integer> {
 
@@ -42,12 +44,15 @@ public final class Catchup implements Callable<Integer> {
     private static final Duration LOOK = Duration.ofSeconds(5);
     private static final Duration SETTLE = Duration.ofSeconds(2);
 
-    /** A log is trimmed at this share of its largest size, and then once more a little further down. */
+    /** The fraction of its maximum size at which the log is trimmed. */
     private static final double TRIM_SHARE = 0.75;
 
     private static final int SEGMENT_MIB_MAX = 256;
 
-    /** Sends are acknowledged a little out of order: so many at the trimmed end of the queue prove nothing. */
+    /**
+     * The number of messages at the trimmed start of the queue that the loss check skips, because sends are
+     * acknowledged slightly out of order.
+     */
     private static final int ORDER_SLACK = 1000;
 
     private final PrintStream out = System.out;
@@ -92,7 +97,7 @@ public final class Catchup implements Callable<Integer> {
         Map<String, String> settings = new HashMap<>(Map.of("ARGOSY_TOPIC_QUEUES", "1"));
         if (trimmed) {
             settings.put("ARGOSY_RAFT_MAX_BYTES", (int) (logMib / TRIM_SHARE) + "MiB");
-            // Whole files are trimmed: of few large ones the log would be full first.
+            // Trimming deletes whole segments. With a few large segments, the log would fill up before it is trimmed.
             settings.put("ARGOSY_RAFT_SEGMENT_SIZE", Math.max(1, Math.min(SEGMENT_MIB_MAX, logMib / 32)) + "MiB");
         }
         boolean good;
@@ -186,7 +191,7 @@ public final class Catchup implements Callable<Integer> {
         }
     }
 
-    /** Its data is of no more use, and takes as much room as the log. */
+    /** Removes a replica and deletes its data directory, which is as large as the log. */
     private static void leave(Cluster cluster, int replica) {
         cluster.remove(replica);
         try (Stream<Path> files = Files.walk(cluster.replicaFolder(replica))) {
@@ -198,7 +203,7 @@ public final class Catchup implements Callable<Integer> {
         }
     }
 
-    /** Says what is being fetched while it runs, and what it did to the load. */
+    /** Runs a step, printing the catch-up progress while it runs and its effect on the load afterwards. */
     private void step(Cluster cluster, String what, Step step) throws Exception {
         say("%s", what);
         long begunNanos = System.nanoTime();
@@ -239,7 +244,7 @@ public final class Catchup implements Callable<Integer> {
                             stored.add(Integer.valueOf(message.getBody().toString(StandardCharsets.UTF_8))));
         }
         int from = stored.isEmpty() ? 0 : stored.first();
-        // What was trimmed meanwhile is not lost.
+        // Messages that were trimmed during the run do not count as lost. > Catchup#LOOK REPORT_INTERVAL
         int judgedFrom = from == 0 ? 0 : from + ORDER_SLACK;
         long lost = acknowledged.stream()
                 .filter(number -> number >= judgedFrom && !stored.contains(number))

@@ -22,8 +22,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A cluster of real processes on loopback, handled through {@code scripts/cluster.sh}, as a user would. Every call
- * waits until the script has done its work and fails with what the script printed.
+ * Controls a cluster of real processes on loopback through {@code scripts/cluster.sh}, as a user would. Each method
+ * waits for the script to finish, and throws with the script's output if it fails.
  */
 public class Cluster implements AutoCloseable {
 
@@ -37,7 +37,7 @@ public class Cluster implements AutoCloseable {
     private static final Pattern LEADS =
             Pattern.compile("^argosy_raft_leader(\\{[^}]*\\})? 1(\\.0)?$", Pattern.MULTILINE);
 
-    /** A new replica copies the whole log first. */
+    /** The timeout for adding a replica, which must copy the whole log. */
     private static final long CATCH_UP_SECONDS_MAX = 1800;
 
     private final Path scripts;
@@ -48,10 +48,10 @@ public class Cluster implements AutoCloseable {
     private final HttpClient http = HttpClient.newHttpClient();
 
     /**
-     * @param home the checkout, or an unpacked archive
-     * @param folder data, logs and process ids of the cluster
-     * @param basePort 0 for the default ports
-     * @param environment settings for all processes, {@code ARGOSY_...}
+     * @param home the source checkout or an unpacked distribution
+     * @param folder the directory for the cluster's data, logs and PID files
+     * @param basePort the first port, or 0 for the default ports
+     * @param environment the {@code ARGOSY_...} environment variables for all processes
      */
     public Cluster(Path home, Path folder, int basePort, int nodes, Map<String, String> environment) {
         this(scripts(home), basePort, folder, nodes, environment);
@@ -65,20 +65,20 @@ public class Cluster implements AutoCloseable {
         this.environment = new HashMap<>(environment);
     }
 
-    /** The same cluster; processes that are started by way of this one get other settings. */
+    /** Returns a handle to the same cluster that starts processes with different environment variables. */
     public Cluster with(Map<String, String> otherEnvironment) {
         return new Cluster(scripts, basePort, folder, nodes, otherEnvironment);
     }
 
     /**
-     * A further broker group of as many replicas, in a folder within this one's and on the ports after its own; not
-     * started.
+     * Returns an additional broker group of the same size, not yet started. It uses a subdirectory and the next free
+     * ports.
      */
     public Cluster beside(String name) {
         return new Cluster(scripts, replicaPort(nodes), folder.resolve(name), nodes, environment);
     }
 
-    /** An unpacked archive has them beside {@code argosy}. */
+    /** Returns the scripts directory: {@code scripts} in a checkout, {@code bin} in a distribution. */
     private static Path scripts(Path home) {
         Path inSources = home.resolve("scripts");
         return Files.isDirectory(inSources) ? inSources : home.resolve("bin");
@@ -88,7 +88,7 @@ public class Cluster implements AutoCloseable {
         return folder;
     }
 
-    /** Data folder of a replica. */
+    /** Returns the data directory of a replica. */
     public Path replicaFolder(int replica) {
         return folder.resolve("broker-" + replica);
     }
@@ -97,12 +97,12 @@ public class Cluster implements AutoCloseable {
         return nodes;
     }
 
-    /** Where clients connect: the name server. */
+    /** Returns the address of the name server, to which clients connect. */
     public String endpoints() {
         return "127.0.0.1:" + (basePort == 0 ? 8081 : basePort);
     }
 
-    /** The client port of one replica. */
+    /** Returns the address of a replica's client port. */
     public String replicaAddress(int replica) {
         return "127.0.0.1:" + replicaPort(replica);
     }
@@ -139,32 +139,32 @@ public class Cluster implements AutoCloseable {
         script("remove", Integer.toString(replica));
     }
 
-    /** Puts a new replica into the place of another, which may be gone. */
+    /** Replaces a replica, which may be down, with a new replica. */
     public void replace(int replica, int with) {
         script("replace", Integer.toString(replica), Integer.toString(with));
     }
 
-    /** SIGKILL. */
+    /** Kills a replica with SIGKILL. */
     public void kill(int replica) {
         script("kill", Integer.toString(replica));
     }
 
-    /** SIGKILL to all name servers. */
+    /** Kills all name servers with SIGKILL. */
     public void killNameServers() {
         script("kill", "namesrv");
     }
 
-    /** SIGSTOP. */
+    /** Suspends a replica with SIGSTOP. */
     public void pause(int replica) {
         script("pause", Integer.toString(replica));
     }
 
-    /** SIGCONT. */
+    /** Resumes a suspended replica with SIGCONT. */
     public void resume(int replica) {
         script("resume", Integer.toString(replica));
     }
 
-    /** Starts a replica that is down, or stops and starts one that runs; returns when it is ready. */
+    /** Starts a replica, stopping it first if it is running, and waits until it is ready. */
     public void restart(int replica) {
         script("restart", Integer.toString(replica));
     }
@@ -173,37 +173,43 @@ public class Cluster implements AutoCloseable {
         script("restart", "namesrv");
     }
 
-    /** The replica that leads, if the group has a leader now. */
+    /** Returns the ID of the current leader, or empty if there is no leader. */
     public OptionalInt leader() {
         ScriptResult result = run("leader");
         return result.exitCode == 0 ? OptionalInt.of(Integer.parseInt(result.output.strip())) : OptionalInt.empty();
     }
 
-    /** Whether a replica says that it serves: it knows a leader and has applied what was committed when it started. */
+    /**
+     * Returns whether a replica reports ready: it knows a leader and has applied the entries committed before it
+     * started.
+     */
     public boolean ready(int replica) {
         return ask(replica, "/readyz")
                 .filter(answer -> answer.statusCode() == 200)
                 .isPresent();
     }
 
-    /** Whether the process of a replica answers. */
+    /** Returns whether a replica responds to the liveness probe. */
     public boolean lives(int replica) {
         return ask(replica, "/livez")
                 .filter(answer -> answer.statusCode() == 200)
                 .isPresent();
     }
 
-    /** Whether a replica says that it leads; cheaper than {@link #leader}, which asks all of them. */
+    /**
+     * Returns whether a replica reports that it is the leader. Cheaper than {@link #leader}, which queries all
+     * replicas.
+     */
     public boolean leads(int replica) {
         return LEADS.matcher(metrics(replica)).find();
     }
 
-    /** How far a replica knows the log to be committed; 0 if it does not answer. */
+    /** Returns a replica's commit index, or 0 if the replica does not respond. */
     public long committed(int replica) {
         return number(replica, COMMITTED);
     }
 
-    /** The newest term that a replica knows; 0 if it does not answer. */
+    /** Returns a replica's current term, or 0 if the replica does not respond. */
     public long term(int replica) {
         return number(replica, TERM);
     }
@@ -213,7 +219,7 @@ public class Cluster implements AutoCloseable {
         return found.find() ? (long) Double.parseDouble(found.group(1)) : 0;
     }
 
-    /** What a replica measures of itself, as Prometheus reads it; empty if it does not answer. */
+    /** Returns a replica's metrics in Prometheus text format, or an empty string if the replica does not respond. */
     public String metrics(int replica) {
         return ask(replica, "/metrics").map(HttpResponse::body).orElse("");
     }
@@ -233,7 +239,7 @@ public class Cluster implements AutoCloseable {
         }
     }
 
-    /** What {@code scripts/argosy} printed; the arguments as on the command line. */
+    /** Runs {@code scripts/argosy} with the given arguments and returns its output. */
     public String argosy(String... arguments) {
         ScriptResult result = argosyResult(arguments);
         if (result.exitCode != 0) {
@@ -243,7 +249,7 @@ public class Cluster implements AutoCloseable {
         return result.output;
     }
 
-    /** As {@link #argosy}, whatever the exit code. */
+    /** Like {@link #argosy}, but does not throw on a nonzero exit code. */
     public ScriptResult argosyResult(String... arguments) {
         List<String> command = new ArrayList<>();
         command.add(scripts.resolve("argosy").toString());
@@ -254,7 +260,7 @@ public class Cluster implements AutoCloseable {
         return execute(command, access, SCRIPT_SECONDS_MAX);
     }
 
-    /** The newest log lines of a replica. */
+    /** Returns the contents of a replica's current server log file. */
     public String log(int replica) {
         try {
             return Files.readString(folder.resolve("logs/broker-" + replica + ".log"));
@@ -265,13 +271,13 @@ public class Cluster implements AutoCloseable {
 
     @Override
     public void close() {
-        // Nothing was started if the first start was refused.
+        // The file is missing if the first start failed, in which case there is nothing to stop.
         if (Files.exists(folder.resolve("cluster.env"))) {
             stop();
         }
     }
 
-    /** What the script printed; the arguments as on the command line. */
+    /** Runs {@code cluster.sh} with the given arguments and returns its output. */
     public String script(String... arguments) {
         ScriptResult result = run(arguments);
         if (result.exitCode != 0) {
@@ -281,7 +287,7 @@ public class Cluster implements AutoCloseable {
         return result.output;
     }
 
-    /** As {@link #script}, whatever the exit code. */
+    /** Like {@link #script}, but does not throw on a nonzero exit code. */
     public ScriptResult scriptResult(String... arguments) {
         return run(arguments);
     }
@@ -302,8 +308,8 @@ public class Cluster implements AutoCloseable {
 
     private ScriptResult execute(List<String> command, Map<String, String> settings, long secondsMax) {
         try {
-            // A file and not a pipe: servers started by the script may keep a pipe open after the script has ended.
-            // In the cluster's folder, so that it goes with that folder if this process is killed.
+            // Capture the output in a file, because servers started by the script could keep a pipe open after it
+            // exits. The file is in the cluster directory so that it is cleaned up even if this process is killed.
             Files.createDirectories(folder);
             Path output = Files.createTempFile(folder, "script", ".out");
             try {
@@ -330,6 +336,6 @@ public class Cluster implements AutoCloseable {
         }
     }
 
-    /** @param output standard output and standard error, as they came */
+    /** @param output the script's standard output and standard error, interleaved */
     public record ScriptResult(int exitCode, String output) {}
 }

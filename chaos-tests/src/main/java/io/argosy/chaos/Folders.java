@@ -7,12 +7,12 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** Folders of runs. */
+/** Deletes the directories that test runs create. */
 public final class Folders {
 
     private Folders() {}
 
-    /** With all that is in it; nothing happens if it is not there. */
+    /** Deletes a file or directory recursively. Does nothing if it does not exist. */
     public static void delete(Path folder) {
         if (!Files.exists(folder)) {
             return;

@@ -19,7 +19,7 @@ public final class LogComparison {
 
     private LogComparison() {}
 
-    /** Of each entry from the first on its term and checksum: 8 bytes an entry, however long the log is. */
+    /** The term and checksum of every entry in one replica's log, in 8 bytes per entry. */
     private static final class Log {
         private long first = -1;
         private int count;
@@ -55,12 +55,17 @@ public final class LogComparison {
         }
     }
 
-    /** {@link #EQUAL} and how far they were compared, or the first difference; of the founders. */
+    /**
+     * Compares the logs of the initial replicas. Returns {@link #EQUAL} followed by the compared range, or a
+     * description of the first difference.
+     */
     static String of(Cluster cluster) {
         return of(cluster, IntStream.rangeClosed(1, cluster.nodes()).boxed().toList(), 0);
     }
 
-    /** As {@link #of(Cluster)}, of these replicas, which must hold all up to the committed index. */
+    /**
+     * Like {@link #of(Cluster)}, for the given replicas, each of which must have all entries up to {@code committed}.
+     */
     public static String of(Cluster cluster, List<Integer> replicas, long committed) {
         List<Log> logs =
                 replicas.stream().map(replica -> read(cluster, replica)).toList();
@@ -71,7 +76,7 @@ public final class LogComparison {
             }
         }
         long end = logs.stream().mapToLong(Log::last).min().orElseThrow();
-        // Replicas trim whole files, each for itself.
+        // Each replica trims its log independently, so the logs can start at different indexes.
         long begin = logs.stream().mapToLong(log -> log.first).max().orElseThrow();
         for (long index = begin; index <= end; index++) {
             for (int i = 1; i < logs.size(); i++) {
@@ -86,7 +91,7 @@ public final class LogComparison {
                 + end;
     }
 
-    /** The index of the last entry that a stopped replica holds. */
+    /** Returns the last log index of a stopped replica. */
     static long lastIndex(Cluster cluster, int replica) {
         return read(cluster, replica).last();
     }

@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** Scripts of a source tree that use the unmodified Node.js client, which npm installs once for all of them. */
+/** Runs the test scripts that use the unmodified RocketMQ Node.js client. All scripts share one npm installation. */
 public final class NodeScripts {
 
     private final Path scripts;
@@ -55,14 +55,14 @@ public final class NodeScripts {
                         + home.resolve("target/tools/node-client.log")));
     }
 
-    /** @param folder where the client writes its log */
+    /** @param folder the directory in which the client writes its log */
     public ProcessBuilder command(Path folder, String script, String... arguments) {
         List<String> command =
                 new ArrayList<>(List.of("node", scripts.resolve(script).toString()));
         command.addAll(Arrays.asList(arguments));
         ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
         builder.environment().put("NODE_PATH", project.resolve("node_modules").toString());
-        // The client writes its log below the user's home.
+        // The client writes its log under the user's home directory.
         builder.environment().put("HOME", folder.toString());
         return builder;
     }

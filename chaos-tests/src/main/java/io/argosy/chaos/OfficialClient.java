@@ -18,19 +18,19 @@ import org.apache.rocketmq.client.apis.message.MessageBuilder;
 import org.apache.rocketmq.client.apis.producer.Producer;
 import org.apache.rocketmq.client.apis.producer.TransactionChecker;
 
-/** The unmodified Java client of Apache RocketMQ 5, as its users set it up. */
+/** Creates producers, consumers and messages with the unmodified Apache RocketMQ 5 gRPC client for Java. */
 public final class OfficialClient {
 
     private static final ClientServiceProvider PROVIDER = ClientServiceProvider.loadService();
 
     private final ClientConfiguration configuration;
 
-    /** @param tls the client's own default is true */
+    /** @param tls whether to connect with TLS, which the client does by default */
     public OfficialClient(String endpoints, boolean tls) {
         this(builder(endpoints, tls));
     }
 
-    /** @param requestTimeout replaces the client's default of 3 s */
+    /** @param requestTimeout the request timeout, which replaces the client's default of 3 s */
     OfficialClient(String endpoints, boolean tls, Duration requestTimeout) {
         this(builder(endpoints, tls).setRequestTimeout(requestTimeout));
     }
@@ -39,7 +39,7 @@ public final class OfficialClient {
         configuration = builder.build();
     }
 
-    /** One that signs what it sends. */
+    /** Returns a factory whose clients sign their requests with the given credentials. */
     public static OfficialClient of(String endpoints, boolean tls, String accessKey, String secretKey) {
         return new OfficialClient(builder(endpoints, tls)
                 .setCredentialProvider(new StaticSessionCredentialsProvider(accessKey, secretKey)));
@@ -59,7 +59,7 @@ public final class OfficialClient {
                 .build();
     }
 
-    /** @param checker says how a transaction ended that the servers have not heard of */
+    /** @param checker the callback that responds to the broker's transaction status checks */
     public Producer transactionProducer(String topic, TransactionChecker checker) throws ClientException {
         return PROVIDER.newProducerBuilder()
                 .setClientConfiguration(configuration)
@@ -112,7 +112,7 @@ public final class OfficialClient {
         return message(topic, bytes(body));
     }
 
-    /** Delivered at a later time. */
+    /** Creates a delayed message that is delivered at {@code due}. */
     public static Message message(String topic, byte[] body, Instant due) {
         return builder(topic, body).setDeliveryTimestamp(due.toEpochMilli()).build();
     }
@@ -121,7 +121,7 @@ public final class OfficialClient {
         return message(topic, bytes(body), due);
     }
 
-    /** Of a message group: those come in order. */
+    /** Creates a FIFO message in the given message group. */
     public static Message message(String topic, String group, byte[] body) {
         return builder(topic, body).setMessageGroup(group).build();
     }

@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import picocli.CommandLine.Option;
 
-/** Where the cluster of a run lives; what the scripts say to each run. */
+/** The command-line options that locate a test run's cluster: installation, data directory and ports. */
 public final class OwnCluster {
 
     private static final int REPLICAS = 3;
@@ -22,12 +22,12 @@ public final class OwnCluster {
         return home;
     }
 
-    /** Of three replicas, not started yet. */
+    /** Returns a cluster of three replicas, not yet started. */
     public Cluster cluster(Map<String, String> environment) {
         return cluster(REPLICAS, environment);
     }
 
-    /** Not started yet. */
+    /** Returns a cluster of the given size, not yet started. */
     public Cluster cluster(int replicas, Map<String, String> environment) {
         return new Cluster(home, folder, basePort, replicas, environment);
     }

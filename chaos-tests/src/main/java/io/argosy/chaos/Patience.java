@@ -5,7 +5,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Waits for what must come, and not forever. */
+/** Polls a condition until it holds or a timeout expires. */
 public final class Patience {
 
     private static final Duration LIMIT = Duration.ofSeconds(90);
@@ -13,14 +13,14 @@ public final class Patience {
 
     private Patience() {}
 
-    /** @throws IllegalStateException if it does not come within a minute and a half */
+    /** @throws IllegalStateException if the condition does not hold within 90 seconds */
     public static void await(String what, Callable<Boolean> condition) {
         if (!comes(LIMIT, condition)) {
             throw new IllegalStateException("waited " + LIMIT.toSeconds() + " s in vain: " + what);
         }
     }
 
-    /** Returns whether it comes in time. */
+    /** Waits for the condition, and returns whether it became true within the time limit. */
     public static boolean comes(Duration limit, Callable<Boolean> condition) {
         long deadline = System.nanoTime() + limit.toNanos();
         try {

@@ -26,8 +26,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * What the quick start shows: the official client sends, the leader is killed with SIGKILL in the middle, everything
- * acknowledged is received. Exit code 0 only if nothing is lost.
+ * The quick start demo: sends messages with the RocketMQ gRPC client, kills the leader with SIGKILL partway through,
+ * and then receives all acknowledged messages. Exits with code 0 only if no send failed and no message was lost.
  */
 @Command(name = "quickstart", mixinStandardHelpOptions = true)
 public final class Quickstart implements Callable<Integer> {
@@ -66,7 +66,7 @@ public final class Quickstart implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        // Somebody else started it, and it goes on running afterwards.
+        // The caller started the cluster, and the cluster keeps running after the demo.
         return run(new Cluster(home, folder, basePort, 3, Map.of()));
     }
 
@@ -175,7 +175,7 @@ public final class Quickstart implements Callable<Integer> {
                 List<CompletableFuture<Void>> confirmed = new ArrayList<>();
                 for (MessageView view : consumer.receive(32, Duration.ofSeconds(30))) {
                     String body = StandardCharsets.UTF_8.decode(view.getBody()).toString();
-                    // The topic keeps the messages of earlier runs; they are not what this run is about.
+                    // Ignore messages that earlier runs left in the topic.
                     if (body.startsWith(run) && !received.add(body)) {
                         duplicates++;
                     }

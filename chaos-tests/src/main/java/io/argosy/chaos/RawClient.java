@@ -21,7 +21,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Speaks the client plane without any client in between, so that requests can be as wrong as a test wants. */
+/** Calls the RocketMQ gRPC service directly, without a client library, so that tests can send invalid requests. */
 final class RawClient implements AutoCloseable {
 
     private static final Metadata.Key<String> CLIENT_ID =
@@ -41,7 +41,7 @@ final class RawClient implements AutoCloseable {
     MessagingServiceBlockingStub stub() {
         Metadata headers = new Metadata();
         headers.put(CLIENT_ID, clientId);
-        // Of a client that says nothing the server does not know whether queue 0 is a choice or a default.
+        // Without the language header, the server cannot tell whether queue 0 was chosen or is just the default value.
         headers.put(LANGUAGE, "JAVA");
         return anonymousStub().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
     }
@@ -54,7 +54,7 @@ final class RawClient implements AutoCloseable {
         return Resource.newBuilder().setName(name).build();
     }
 
-    /** A legal message; tests spoil what they are about. */
+    /** Returns a builder for a valid message, which a test can then make invalid. */
     static Message.Builder message(String topic, String id, String body) {
         return Message.newBuilder()
                 .setTopic(resource(topic))
@@ -70,7 +70,7 @@ final class RawClient implements AutoCloseable {
                         SendMessageRequest.newBuilder().addMessages(message).build());
     }
 
-    /** Everything in one queue, from its first offset. */
+    /** Reads all messages of a queue, starting at its first offset. */
     List<Message> readQueue(String topic, int queueId) {
         List<Message> messages = new ArrayList<>();
         long offset = 0;
@@ -94,7 +94,7 @@ final class RawClient implements AutoCloseable {
                     offset = part.getNextOffset();
                 }
             }
-            // Nothing came from a trimmed offset either, but then it says where to go on.
+            // A pull from a trimmed offset also returns no messages, but it advances the next offset.
             if (messages.size() == before && offset == asked) {
                 return messages;
             }

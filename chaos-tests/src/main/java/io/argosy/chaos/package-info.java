@@ -1,6 +1,6 @@
 /**
- * Real processes, real faults: drives clusters started by {@code scripts/cluster.sh} through the official client and
- * through ours, kills and damages them, and counts what was acknowledged, received and lost.
+ * Fault tests with real processes. They start clusters with {@code scripts/cluster.sh}, run RocketMQ and Argosy clients
+ * against them, inject faults, and count acknowledged, received and lost messages.
  */
 @NullMarked
 package io.argosy.chaos;

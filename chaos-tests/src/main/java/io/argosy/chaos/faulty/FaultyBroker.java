@@ -10,15 +10,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
-/** A broker process as any other, on a disk and with a clock that a {@link Trouble} can break. */
+/** Starts a regular broker with a disk and a clock into which {@link Trouble} can inject faults. */
 public final class FaultyBroker {
 
-    /** Set to true for a disk that forgets what was not synced when the process is killed. */
+    /** The system property that, if true, makes the disk lose unsynced writes when the process is killed. */
     public static final String FORGETFUL = "argosy.chaos.forgetful";
 
     private FaultyBroker() {}
 
-    /** For the scripts that start brokers: with it they start this one. */
+    /** Returns the environment variables that make the start scripts run this class instead of the regular broker. */
     public static Map<String, String> environment() {
         try {
             Path classes = Path.of(FaultyBroker.class

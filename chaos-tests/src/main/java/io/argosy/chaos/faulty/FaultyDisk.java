@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A disk that hangs, is slow, fails, is full or cannot be written to, as a {@link Trouble} says: no rights are needed
- * for that.
+ * A disk that hangs, slows down, fails, fills up or becomes read-only, as set by {@link Trouble}. Needs no OS
+ * privileges.
  */
 final class FaultyDisk extends ForwardingDisk {
 
@@ -72,7 +72,9 @@ final class FaultyDisk extends ForwardingDisk {
         super.rename(from, to);
     }
 
-    /** Gives room back: that works on a full disk. */
+    /**
+     * Injects faults into operations that need no new space. These succeed on a full disk but fail on a read-only disk.
+     */
     private void beforeCut() throws IOException {
         if (trouble.now().kind() == Kind.READ_ONLY) {
             beforeWrite();
@@ -122,7 +124,7 @@ final class FaultyDisk extends ForwardingDisk {
             forwardDirect(blocks, position);
         }
 
-        /** Existing bytes of the file can be overwritten on a full disk. */
+        /** Injects faults into a write. Overwriting existing bytes succeeds even on a full disk. */
         private void beforeWriteUpTo(long end) throws IOException {
             if (end > sizeBytes()) {
                 beforeWrite();

@@ -14,27 +14,27 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Keeps what is written in memory until it is synced, so that {@code kill -9} has the effect of a loss of power. Now
- * and then a part reaches the file earlier, as it does when the system writes back by itself: a write may be torn.
+ * A disk that buffers writes in memory until fsync, so that {@code kill -9} simulates a power failure. At random, part
+ * of a write reaches the file early, as with OS writeback, which produces torn writes.
  *
- * <p>Names of files are durable at once; that they may be lost too is the simulator's subject.
+ * <p>Directory changes are durable immediately. Losing them is covered by the simulator.
  */
 final class ForgetfulDisk extends ForwardingDisk {
 
-    /** More than that the system would not keep back either. */
+    /** The maximum unsynced bytes per file. The operating system would also start writeback at some point. */
     private static final long KEPT_BYTES_MAX = 16 << 20;
 
     private final Map<Path, Unsynced> files = new ConcurrentHashMap<>();
     private final Random random;
     private final UUID boot = UUID.randomUUID();
 
-    /** @param random decides what reaches the disk early */
+    /** @param random decides which writes reach the disk before an fsync */
     ForgetfulDisk(Disk disk, Random random) {
         super(disk);
         this.random = random;
     }
 
-    /** Each process is a machine of its own that has just got its power back. */
+    /** Returns a different boot ID in each process, as if the machine had just rebooted. */
     @Override
     public Optional<UUID> bootId() {
         return Optional.of(boot);
@@ -76,7 +76,7 @@ final class ForgetfulDisk extends ForwardingDisk {
         }
     }
 
-    /** What was written to a file since its last sync, in that order; common to all who have it open. */
+    /** The writes to a file since its last fsync, in order. Shared by all open handles of the file. */
     private static final class Unsynced {
         private final List<Write> writes = new ArrayList<>();
         private long keptBytes;

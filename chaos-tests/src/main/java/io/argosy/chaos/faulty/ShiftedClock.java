@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 
-/** The system's clock, or one that is ahead or behind while a {@link Trouble} says so. */
+/** The system clock, shifted forward or back while {@link Trouble} specifies a clock fault. */
 final class ShiftedClock implements InstantSource {
 
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);

@@ -9,30 +9,30 @@ import java.nio.file.StandardCopyOption;
 import java.util.Locale;
 
 /**
- * What a broker process suffers at the moment. The program that runs the broker says so in a file beside its
- * configuration; the first time that it has an effect the broker leaves another file, so that a fault that struck
- * nothing can be told from one that did.
+ * Tells a broker process which disk or clock fault to simulate. The test writes the fault to a file next to the
+ * broker's configuration. The broker creates a marker file when the fault first takes effect, so that the test can
+ * detect a fault that was never triggered.
  */
 public final class Trouble {
 
-    /** What happens to the disk under the log, or to the clock. */
+    /** The type of disk or clock fault. */
     public enum Kind {
         NONE,
-        /** No sync returns. */
+        /** Every fsync blocks until the fault ends. */
         HANG,
-        /** Each sync takes some milliseconds longer. */
+        /** Every fsync is delayed by the given number of milliseconds. */
         SLOW,
-        /** Syncs fail: the disk is broken. */
+        /** Every fsync fails with an I/O error. */
         ERROR,
-        /** No room is left. */
+        /** The disk has no free space. */
         FULL,
-        /** Nothing can be written, as after an error of the file system. */
+        /** Every write fails, as on a file system that was remounted read-only. */
         READ_ONLY,
-        /** The clock is some milliseconds ahead, or behind. */
+        /** The clock is shifted by the given number of milliseconds, which may be negative. */
         CLOCK
     }
 
-    /** @param millis of SLOW and CLOCK */
+    /** @param millis the fsync delay for {@code SLOW}, or the clock shift for {@code CLOCK} */
     record State(Kind kind, long millis) {}
 
     private static final State NONE = new State(Kind.NONE, 0);
@@ -40,25 +40,25 @@ public final class Trouble {
     private final Path file;
     private final Path felt;
 
-    /** @param configuration file of the broker, as in {@code --config} */
+    /** @param configuration the broker's configuration file, as passed to {@code --config} */
     Trouble(Path configuration) {
         String name = configuration.getFileName().toString().replaceAll("\\.yaml$", "");
         this.file = configuration.resolveSibling(name + ".trouble");
         this.felt = configuration.resolveSibling(name + ".felt");
     }
 
-    /** Of that replica of a cluster in this folder. */
+    /** Returns the fault control for a replica of the cluster in the given directory. */
     public static Trouble of(Path cluster, int replica) {
         return new Trouble(cluster.resolve("broker-" + replica + ".yaml"));
     }
 
-    // ---- who breaks it
+    // ---- called by the test
 
-    /** From now on, until {@link #end}. */
+    /** Activates a fault until {@link #end} is called. */
     public void begin(Kind kind, long millis) {
         try {
             Files.deleteIfExists(felt);
-            // All at once: the broker looks at any moment.
+            // Replace the file atomically, because the broker can read it at any time.
             Path whole = file.resolveSibling(file.getFileName() + ".new");
             Files.writeString(whole, kind.name().toLowerCase(Locale.ROOT) + " " + millis);
             Files.move(whole, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
@@ -71,7 +71,7 @@ public final class Trouble {
         begin(kind, 0);
     }
 
-    /** Returns whether the broker felt anything of it. */
+    /** Ends the fault and returns whether the broker triggered it. */
     public boolean end() {
         try {
             Files.deleteIfExists(file);
@@ -81,7 +81,7 @@ public final class Trouble {
         }
     }
 
-    // ---- the broker
+    // ---- called by the broker
 
     State now() {
         if (!Files.exists(file)) {
@@ -97,7 +97,7 @@ public final class Trouble {
         }
     }
 
-    /** Says that it had an effect. */
+    /** Records that the fault was triggered. */
     void feel() {
         try {
             if (!Files.exists(felt)) {

@@ -1,4 +1,7 @@
-/** A broker whose disk and clock can be broken from outside. Loaded only by a launch of the chaos tests. */
+/**
+ * Disk and clock fault injection for broker processes. {@link FaultyBroker} starts such a broker, and {@link Trouble}
+ * controls it from the test process. Only chaos tests load these classes.
+ */
 @NullMarked
 package io.argosy.chaos.faulty;
 

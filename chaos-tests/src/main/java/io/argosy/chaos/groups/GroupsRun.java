@@ -35,9 +35,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Kills one of two broker groups and starts it again; then drains and removes one that has unread messages, delayed
- * ones and open transactions. Clients of all kinds send and read all the while. The seed decides which groups, and
- * when.
+ * A chaos test with two broker groups. It kills and restarts one group, then drains and removes a group that holds
+ * unread messages, delayed messages and open transactions. All client types send and consume throughout. The seed
+ * determines the affected groups and the timing.
  */
 @Command(name = "groups", mixinStandardHelpOptions = true)
 public final class GroupsRun implements Callable<Integer> {
@@ -48,13 +48,13 @@ public final class GroupsRun implements Callable<Integer> {
     private static final int TRANSACTIONS = 100;
     private static final int REFUSED = 4;
 
-    /** Classic consumers need a minute to find a group again. */
+    /** The timeout for consuming the backlog. Remoting consumers need a minute to rediscover a broker group. */
     private static final Duration READING = Duration.ofMinutes(3);
 
     private final PrintStream out;
     private final long beganMillis = System.currentTimeMillis();
 
-    /** What went wrong beside what the judge finds. */
+    /** Failures other than those that {@link Judge} detects. */
     private final List<String> problems = new ArrayList<>();
 
     @Mixin
@@ -78,14 +78,16 @@ public final class GroupsRun implements Callable<Integer> {
             description = "Number of unread messages in the broker group that is drained")
     private int unread;
 
-    /** The default is below the shortest death, so a client that waits for the dead group is found. */
+    /**
+     * The default is shorter than the minimum downtime, which exposes a client that waits for the killed broker group.
+     */
     @Option(
             names = "--max-gap",
             defaultValue = "10000",
             description = "Maximum allowed gap between two acknowledgements of a client, in milliseconds")
     private long gapMillisMax;
 
-    /** @param out for what happens, and the verdict */
+    /** @param out the stream for progress and the final result */
     public GroupsRun(PrintStream out) {
         this.out = out;
     }
@@ -125,7 +127,7 @@ public final class GroupsRun implements Callable<Integer> {
         try (ArgosyClient client =
                         ArgosyClient.builder().endpoints(tools.endpoints()).build();
                 Load load = new Load(judge, tools.endpoints(), folder, rate)) {
-            // First: its consumer begins at the end of the queues, unless they are young.
+            // Start the remoting client first: its consumer begins at the end of each queue unless the queue is new.
             if (readers.contains(Reader.CLASSIC)) {
                 load.classic(own.home());
             }
@@ -154,7 +156,7 @@ public final class GroupsRun implements Callable<Integer> {
         return judge;
     }
 
-    /** On a busy machine a command needs longer than its default to start and be answered. */
+    /** Appends a longer timeout to a CLI command, because the default is too short on a busy machine. */
     private static String[] patiently(String... words) {
         return Stream.concat(Stream.of(words), Stream.of("--timeout", "1m")).toArray(String[]::new);
     }
@@ -164,7 +166,9 @@ public final class GroupsRun implements Callable<Integer> {
         Patience.await("each client sends", () -> judge.haveSent(load.senders(), now));
     }
 
-    /** Not often: senders wait while the judge looks at all messages. */
+    /**
+     * Checks whether the messages were consumed. Pauses first, because the check scans all messages and blocks senders.
+     */
     private static boolean isRead(Judge judge, long beforeMillis) {
         Patience.pause(1_000);
         return judge.isRead(beforeMillis);
@@ -208,11 +212,11 @@ public final class GroupsRun implements Callable<Integer> {
                 judge.rolledBack("transaction-" + i);
             }
         }
-        // So long that a client which never finds the new route is seen.
+        // Wait long enough to expose a client that never picks up the new route.
         Patience.pause(drainedMillis + Judge.ROUTES_MILLIS + 5_000 - System.currentTimeMillis());
         Duration patience = READING.plusMillis(unread);
         boolean unused = Patience.comes(patience, () -> isRead(judge, drainedMillis + Judge.ROUTES_MILLIS));
-        // Consumers tell the cluster a little later what they have read.
+        // Retry the removal, because consumers commit their offsets with a delay.
         ScriptResult[] last = new ScriptResult[1];
         unused = Patience.comes(Duration.ofMinutes(1), () -> {
             last[0] = tools.argosyResult(patiently("broker-group", "remove", name, "--yes"));
@@ -221,7 +225,7 @@ public final class GroupsRun implements Callable<Integer> {
         expect(0, "the last remove", last[0]);
     }
 
-    /** @return the transactions, which are still open */
+    /** Fills the backlog topic with unread, delayed and half messages, and returns the open transactions. */
     private List<Transaction> fill(ArgosyClient client, Judge judge) {
         Producer producer = client.producer().build();
         int delayed = Math.min(DELAYED_MAX, unread / 10);
@@ -276,7 +280,7 @@ public final class GroupsRun implements Callable<Integer> {
         return (System.currentTimeMillis() - beganMillis) / 1000;
     }
 
-    /** @return whether every promise was kept */
+    /** Prints the result, writes {@code result.json}, and returns whether the run passed. */
     private boolean report(Judge judge, Path folder) throws IOException {
         Judge.Verdict verdict = judge.verdict();
         out.printf(Locale.ROOT, "%n%-8s %12s %7s %15s%n", "client", "acknowledged", "failed", "longest gap, ms");

@@ -12,29 +12,33 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What senders and readers tell of each message, which is known by its body. Times are in ms since 1970. Thread-safe.
+ * Checks the sends and deliveries of the broker group test for lost, duplicated and early messages. Messages are
+ * identified by their body, and times are epoch milliseconds. Thread-safe.
  */
 final class Judge {
-    /** For so long after a death a message that was under way may be acknowledged by the other group. */
+    /** The time after a kill during which an in-flight message may also be stored by the other broker group. */
     static final long UNDER_WAY_MILLIS = 10_000;
 
-    /** Clients ask for routes every 30 s; the rest is for name servers, other groups, and what is under way. */
+    /**
+     * The time until no client sends to a draining broker group. Clients refresh routes every 30 s; the rest allows for
+     * route propagation and in-flight sends.
+     */
     static final long ROUTES_MILLIS = 35_000;
 
     private static final int EXAMPLES_MAX = 20;
 
-    /** The consumer groups, by their clients. */
+    /** The client type of a consumer group. */
     enum Reader {
         OWN,
         OFFICIAL,
         CLASSIC
     }
 
-    /** Where a message is stored, and under which id. */
+    /** The storage location and ID of a message. */
     record Place(String brokerGroup, int queueId, long offset, String id) {}
 
     private static final class Fate {
-        /** 0 until then. */
+        /** When the send was acknowledged, or 0 if it has not been. */
         long ackedMillis;
 
         long dueMillis;
@@ -50,19 +54,19 @@ final class Judge {
         Place second;
     }
 
-    /** One that sends all the time. */
+    /** The send statistics of one continuously sending client. */
     static final class Sender {
         long acked;
         long failed;
         long lastMillis;
 
-        /** Between two acknowledgements, while a group is dead. */
+        /** The longest gap between two acknowledgements while a broker group was down. */
         long gapMillis;
     }
 
     /**
-     * @param stalled senders whose longest gap is over the limit
-     * @param examples of all kinds, for people
+     * @param stalled the number of senders whose longest gap exceeds the limit
+     * @param examples human-readable descriptions of some of the violations
      */
     record Verdict(
             Map<Anomaly, Long> anomalies, long failed, long late, long twice, long stalled, List<String> examples) {
@@ -91,7 +95,7 @@ final class Judge {
         return fates.computeIfAbsent(body, first -> new Fate());
     }
 
-    /** A message of the load, which all readers must get. */
+    /** Records the acknowledgement of a load message, which every consumer group must receive. */
     synchronized void acked(String sender, String body, long nowMillis) {
         Sender by = senders.computeIfAbsent(sender, first -> new Sender());
         if (nowMillis >= killMillis && by.lastMillis < backMillis && by.acked > 0) {
@@ -109,9 +113,9 @@ final class Judge {
     }
 
     /**
-     * A message that waits in the group that is drained, for our reader alone.
+     * Records a backlog message in the broker group to be drained. Only the Argosy client must receive it.
      *
-     * @param dueMillis 0 if it is not delayed
+     * @param dueMillis the delivery time, or 0 if the message is not delayed
      */
     synchronized void filled(String body, long dueMillis, long nowMillis) {
         fate(body).ackedMillis = nowMillis;
@@ -126,7 +130,10 @@ final class Judge {
         fate(body).readers.add(reader);
     }
 
-    /** By our reader, which knows places: a message that comes again from the same one is no second copy. */
+    /**
+     * Records a delivery to the Argosy client. A redelivery from the same location does not count as a second stored
+     * copy.
+     */
     synchronized void read(String body, Place place, long nowMillis) {
         Fate fate = fate(body);
         fate.readers.add(Reader.OWN);
@@ -155,7 +162,7 @@ final class Judge {
         drainedMillis = nowMillis;
     }
 
-    /** Whether so many senders had a message acknowledged since that time. */
+    /** Returns whether at least {@code count} senders have received an acknowledgement since the given time. */
     synchronized boolean haveSent(int count, long sinceMillis) {
         return senders.values().stream()
                         .filter(sender -> sender.acked > 0 && sender.lastMillis >= sinceMillis)
@@ -163,7 +170,7 @@ final class Judge {
                 >= count;
     }
 
-    /** Whether all that was acknowledged before that time has reached its readers. */
+    /** Returns whether all messages acknowledged before the given time have reached their consumers. */
     synchronized boolean isRead(long beforeMillis) {
         return fates.values().stream().noneMatch(fate -> fate.ackedMillis < beforeMillis && isMissing(fate));
     }
@@ -172,7 +179,7 @@ final class Judge {
         return fate.ackedMillis > 0 && !fate.readers.containsAll(fate.ofLoad ? readersOfLoad : Set.of(Reader.OWN));
     }
 
-    /** By name; for when they have stopped. */
+    /** Returns the statistics by sender name. Call this only after the senders have stopped. */
     synchronized Map<String, Sender> senders() {
         return new TreeMap<>(senders);
     }

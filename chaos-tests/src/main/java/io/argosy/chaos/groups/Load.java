@@ -27,13 +27,14 @@ import java.util.function.Function;
 import org.apache.rocketmq.client.apis.ClientException;
 
 /**
- * Clients that send to one topic all the time, and read it: ours and the official Java client in this process, the
- * Node.js client and a classic one in processes of their own. None repeats what its library has given up.
+ * Runs clients that continuously send to and consume one topic. The Argosy client and the RocketMQ gRPC Java client run
+ * in this process; the Node.js client and the remoting client run in child processes. Failed sends are not retried
+ * beyond the client library's own retries.
  */
 final class Load implements AutoCloseable {
     static final String TOPIC = "load";
 
-    /** Of the sends of one client in this process. */
+    /** The maximum number of in-flight sends per in-process client. */
     private static final int UNDER_WAY_MAX = 5_000;
 
     private final Judge judge;
@@ -46,7 +47,7 @@ final class Load implements AutoCloseable {
     private final List<Closeable> official = new ArrayList<>();
     private Optional<Program> node = Optional.empty();
 
-    /** A client in a process of its own, which takes commands and tells what happens, a line each. */
+    /** A client in a child process, which reads commands and reports events, one per line. */
     private static final class Program {
         private final Process process;
         private final Writer commands;
@@ -63,7 +64,7 @@ final class Load implements AutoCloseable {
         }
     }
 
-    /** @param rate messages per second of each client, at most */
+    /** @param rate the maximum number of messages per second for each client */
     Load(Judge judge, String endpoints, Path folder, int rate) {
         this.judge = judge;
         this.endpoints = endpoints;
@@ -75,7 +76,7 @@ final class Load implements AutoCloseable {
         return senders.size() + programs.size();
     }
 
-    /** The consumer ends with the client. */
+    /** Starts a push consumer, which runs until {@code client} is closed. */
     static void read(ArgosyClient client, String group, String topic, Judge judge) {
         client.pushConsumer(group)
                 .subscribe(topic)
@@ -141,7 +142,10 @@ final class Load implements AutoCloseable {
                 "node", NodeScripts.install(home).command(folder, "send.js", endpoints, TOPIC, "" + pauseMillis)));
     }
 
-    /** As operators must before they remove a group: this client never takes a new route for a topic. */
+    /**
+     * Restarts the Node.js client, which never refreshes a topic's route. Operators must do the same before they remove
+     * a broker group.
+     */
     void restartNode(Path home) throws IOException {
         if (node.isPresent()) {
             Program old = node.get();
@@ -153,7 +157,7 @@ final class Load implements AutoCloseable {
         }
     }
 
-    /** Whether a build with the integration tests has fetched its libraries. */
+    /** Returns whether the integration test build has downloaded the remoting client's libraries. */
     static boolean hasClassic(Path home) {
         return Files.isDirectory(classicLibraries(home));
     }
@@ -201,7 +205,7 @@ final class Load implements AutoCloseable {
                     case "> refused", "> failed" -> judge.failed(name, line);
                     case "> got" -> judge.read(Reader.CLASSIC, words[2]);
                     case "> stopped" -> program.stopped = true;
-                    default -> {} // Its library prints, too.
+                    default -> {} // Ignore output from the client library.
                 }
             }
         } catch (IOException e) {
@@ -211,7 +215,7 @@ final class Load implements AutoCloseable {
         }
     }
 
-    /** Returns when every send has its outcome; readers go on. */
+    /** Stops the producers and waits until every send has completed. Consumers keep running. */
     void stopSending() throws IOException, InterruptedException {
         stopping.set(true);
         for (Program program : programs) {

@@ -1,7 +1,7 @@
 /**
- * Scenario S15 of the chaos runs: two broker groups under load, of which one is killed whole and one is drained and
- * removed. It has a judge of its own, because here a message may be stored twice, and there is no one log to compare
- * with.
+ * Chaos scenario S15: two broker groups under load, where a whole group is killed and a group is drained and removed.
+ * The scenario has its own history checker, because a message may legitimately be stored twice and there is no single
+ * log to check against.
  */
 @NullMarked
 package io.argosy.chaos.groups;

@@ -5,14 +5,14 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** Counts all of them and keeps the first of each kind. Thread-safe. */
+/** Counts the anomalies of a run and keeps the first few examples of each kind. Thread-safe. */
 public final class Anomalies {
 
     private static final int EXAMPLES_MAX = 5;
 
     /**
-     * @param id of the message; negative if it is about none
-     * @param atMillis since the run began; 0 if it was noticed in the end
+     * @param id the message ID, or a negative number if the anomaly concerns no single message
+     * @param atMillis the time since the start of the run, or 0 if the anomaly was detected in the final check
      */
     public record Example(Anomaly kind, String what, long id, long atMillis) {}
 

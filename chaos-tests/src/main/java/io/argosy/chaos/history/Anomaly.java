@@ -1,6 +1,6 @@
 package io.argosy.chaos.history;
 
-/** A broken promise. */
+/** A kind of violation of the delivery guarantees. */
 public enum Anomaly {
     LOST("acknowledged, and not in the log"),
     UNDELIVERED("acknowledged, and a group never got it"),
@@ -32,7 +32,7 @@ public enum Anomaly {
         this.meaning = meaning;
     }
 
-    /** For people. */
+    /** Returns a human-readable description. */
     public String meaning() {
         return meaning;
     }

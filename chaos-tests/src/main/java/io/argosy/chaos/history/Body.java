@@ -5,7 +5,8 @@ import java.util.OptionalLong;
 import java.util.zip.CRC32C;
 
 /**
- * What a message of a run carries: its id (8), a checksum of all the rest (4), and filling that follows from the id.
+ * Encodes the body of a test message: an ID (8 bytes), a checksum of the other bytes (4), and padding derived from the
+ * ID.
  */
 public final class Body {
 
@@ -24,7 +25,7 @@ public final class Body {
         return body.putInt(8, checksum(body.array())).array();
     }
 
-    /** Empty if these bytes are not as they were made. */
+    /** Returns the ID stored in a body, or empty if the body is corrupt. */
     public static OptionalLong id(byte[] bytes) {
         ByteBuffer body = ByteBuffer.wrap(bytes);
         return bytes.length >= HEAD_BYTES && body.getInt(8) == checksum(bytes)
@@ -32,7 +33,10 @@ public final class Body {
                 : OptionalLong.empty();
     }
 
-    /** How its transaction ends, whichever producer is asked: seven of ten are committed. */
+    /**
+     * Returns whether the message's transaction commits (70 % do). The result depends only on the ID, so every producer
+     * responds to a transaction status check the same way.
+     */
     public static boolean commits(long id) {
         return Math.floorMod(id * 2654435761L, 10) < 7;
     }

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongUnaryOperator;
 
-/** What groups committed in each queue, and where they went on. */
-@SuppressWarnings("EnumOrdinal") // Numbers live no longer than a run.
+/** Checks that a consumer group never resumes a queue before an offset that it has already committed. */
+@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
 final class Commits {
 
     private record Line(int group, int place) {}
@@ -33,7 +33,7 @@ final class Commits {
         of(fact).resumes.add(new Step(fact.beganNanos(), fact.offset()));
     }
 
-    /** @param millis since the run began, of a time in nanoseconds */
+    /** @param millis converts a {@code nanoTime} value to milliseconds since the start of the run */
     void judge(Anomalies anomalies, LongUnaryOperator millis) {
         progress.forEach((line, known) -> {
             for (Step resume : known.resumes) {

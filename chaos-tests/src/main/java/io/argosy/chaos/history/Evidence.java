@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** All that clients wrote down about some messages. */
+/** Extracts the recorded events of selected messages from the clients' history files, for the failure report. */
 public final class Evidence {
 
     private static final int FACTS_MAX = 40;
@@ -18,9 +18,9 @@ public final class Evidence {
     private Evidence() {}
 
     /**
-     * By the id of the message, in the order of the files.
+     * Returns the formatted events by message ID, in file order.
      *
-     * @param baseNanos from which times are counted
+     * @param baseNanos the start of the run, to which printed times are relative
      */
     public static Map<Long, List<String>> of(Collection<Long> ids, List<Path> files, long baseNanos) {
         Map<Long, List<String>> found = new TreeMap<>();

@@ -3,24 +3,24 @@ package io.argosy.chaos.history;
 import java.util.Locale;
 
 /**
- * One thing that a client did or saw. Which fields mean something depends on the kind; see the methods that make them.
+ * An event that a client performed or observed. The factory methods show which fields each kind uses.
  *
- * @param which a {@link Sort} or a {@link Group}, by its number
- * @param place a queue; negative if unknown
- * @param id of the message
- * @param offset in that queue; of {@link Kind#SENT}: what it belongs together with; of what a consumer did with a
- *     message: its client
- * @param beganNanos when the call began
- * @param endedNanos when it ended
- * @param millis time of day
+ * @param which the ordinal of a {@link Sort} or a {@link Group}
+ * @param place the run-wide queue number, or a negative number if unknown
+ * @param id the message ID
+ * @param offset the queue offset; for {@link Kind#SENT}, the number of the message group or atomic send; for a
+ *     consumer's events, the client number
+ * @param beganNanos when the request started
+ * @param endedNanos when the request completed
+ * @param millis the wall-clock time
  */
-@SuppressWarnings("EnumOrdinal") // Numbers live no longer than a run.
+@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
 public record Fact(
         Kind kind, int which, int place, long id, long offset, long beganNanos, long endedNanos, long millis) {
 
-    /** @see Fact */
+    /** The type of an event. See the factory methods of {@link Fact}. */
     public enum Kind {
-        /** Takes no number: what is not written yet reads as 0. */
+        /** Reserves ordinal 0, which is the value of a file slot that has not been written yet. */
         NOTHING,
         SENT,
         STORED,
@@ -48,68 +48,71 @@ public record Fact(
     // ---- producers
 
     /**
-     * It is being sent.
+     * Returns the event that a send has started.
      *
-     * @param tag number of its message group, or of those that are sent together with it
-     * @param dueMillis 0 if it may come at once
+     * @param tag the number of the message group or of the atomic send
+     * @param dueMillis the delivery time, or 0 if the message is not delayed
      */
     public static Fact sent(long id, Sort sort, long tag, long nowNanos, long dueMillis) {
         return new Fact(Kind.SENT, sort.ordinal(), -1, id, tag, nowNanos, 0, dueMillis);
     }
 
-    /** Acknowledged: it must be there. */
+    /** Returns the event that a send was acknowledged. The message must be in the log. */
     public static Fact stored(long id, long nowNanos) {
         return ofMessage(Kind.STORED, id, 0, nowNanos);
     }
 
-    /** As {@link #stored(long, long)}, at this place. */
+    /** Like {@link #stored(long, long)}, with the acknowledged queue and offset. */
     public static Fact stored(long id, int place, long offset, long nowNanos) {
         return new Fact(Kind.STORED, 0, place, id, offset, 0, nowNanos, 0);
     }
 
-    /** The producer was told that nothing happened, or it took the message back: it must not be there. */
+    /** Returns the event that a message was rejected, recalled or rolled back. The message must not be in any queue. */
     public static Fact never(long id, long nowNanos) {
         return ofMessage(Kind.NEVER, id, 0, nowNanos);
     }
 
-    /** No answer told it: it may be there or not. */
+    /** Returns the event that a send ended with an unknown outcome. The message may or may not be stored. */
     public static Fact unknown(long id, long nowNanos) {
         return ofMessage(Kind.UNKNOWN, id, 0, nowNanos);
     }
 
-    /** It was stored, and it is not known whether it could be taken back: it may be there or not. */
+    /**
+     * Returns the event that the recall of a stored message had an unknown outcome. The message may or may not be
+     * delivered.
+     */
     public static Fact unsure(long id, long nowNanos) {
         return ofMessage(Kind.UNSURE, id, 0, nowNanos);
     }
 
-    /** Its transaction is being committed: it may be seen from now on. */
+    /** Returns the event that a transaction commit has started. The message may be delivered from now on. */
     public static Fact ending(long id, long nowNanos) {
         return ofMessage(Kind.ENDING, id, nowNanos, 0);
     }
 
     // ---- consumers
 
-    /** @param askedNanos when the consumer asked for messages; 0 if unknown */
+    /** @param askedNanos when the consumer sent its receive request, or 0 if unknown */
     public static Fact delivered(Group group, long id, long askedNanos, long nowNanos, long nowMillis) {
         return new Fact(Kind.DELIVERED, group.ordinal(), -1, id, -1, askedNanos, nowNanos, nowMillis);
     }
 
-    /** The consumer is about to say that it is done with it. */
+    /** Returns the event that a consumer is about to acknowledge a message. */
     public static Fact acknowledging(Group group, long id, long nowNanos) {
         return new Fact(Kind.ACKNOWLEDGING, group.ordinal(), -1, id, -1, nowNanos, 0, 0);
     }
 
-    /** The cluster has confirmed that the group is done with it. */
+    /** Returns the event that the broker confirmed a consumer's acknowledgement. */
     public static Fact acknowledged(Group group, long id, long beganNanos, long nowNanos) {
         return new Fact(Kind.ACKNOWLEDGED, group.ordinal(), -1, id, -1, beganNanos, nowNanos, 0);
     }
 
-    /** The consumer is about to say that it has failed, or somebody has taken the message away from it. */
+    /** Returns the event that a consumer is about to nack a message, or that an operator has revoked the delivery. */
     public static Fact failed(Group group, long id, long nowNanos) {
         return new Fact(Kind.FAILED, group.ordinal(), -1, id, -1, nowNanos, 0, 0);
     }
 
-    /** The same, of the consumer in that client process. */
+    /** Returns a copy of this event that is attributed to the given client process. */
     public Fact by(long client) {
         return new Fact(kind, which, place, id, client, beganNanos, endedNanos, millis);
     }
@@ -121,44 +124,46 @@ public record Fact(
         };
     }
 
-    /** A consumer reads a queue from there on, message by message. */
+    /** Returns the event that a pull consumer starts reading a queue at an offset. */
     public static Fact begins(Group group, long reader, int place, long offset) {
         return new Fact(Kind.BEGINS, group.ordinal(), place, reader, offset, 0, 0, 0);
     }
 
-    /** The same consumer got this; {@link #delivered} tells what it was. */
+    /** Returns the event that a pull consumer received an offset. A {@link #delivered} event identifies the message. */
     public static Fact polled(Group group, long reader, int place, long offset) {
         return new Fact(Kind.POLLED, group.ordinal(), place, reader, offset, 0, 0, 0);
     }
 
-    /** The cluster has confirmed that the group has read everything before the offset. */
+    /** Returns the event that the broker confirmed an offset commit. */
     public static Fact committed(Group group, int place, long offset, long nowNanos) {
         return new Fact(Kind.COMMITTED, group.ordinal(), place, -1, offset, 0, nowNanos, 0);
     }
 
-    /** The cluster said that the group goes on there. */
+    /** Returns the event that the broker told a consumer group to resume at an offset. */
     public static Fact resumed(Group group, int place, long offset, long askedNanos) {
         return new Fact(Kind.RESUMED, group.ordinal(), place, -1, offset, askedNanos, 0, 0);
     }
 
     // ---- the log
 
-    /** What a queue holds; for each queue in the order of offsets. */
+    /**
+     * Returns the event that the final read found a message at an offset. Each queue must be reported in offset order.
+     */
     public static Fact found(int place, long offset, long id) {
         return new Fact(Kind.FOUND, 0, place, id, offset, 0, 0, 0);
     }
 
-    /** It is among the dead letters of the group. */
+    /** Returns the event that a message was found in a consumer group's dead-letter queue. */
     public static Fact letter(Group group, long id) {
         return new Fact(Kind.LETTER, group.ordinal(), -1, id, -1, 0, 0, 0);
     }
 
-    /** What somebody got there is no message of a run. */
+    /** Returns the event that a received message had a corrupt body. */
     public static Fact broken(int place, long offset) {
         return new Fact(Kind.BROKEN, 0, place, -1, offset, 0, 0, 0);
     }
 
-    /** For people, with times since the beginning of the run. */
+    /** Formats this event for the report, with times relative to the start of the run. */
     String text(long baseNanos) {
         StringBuilder text = new StringBuilder(kind.name().toLowerCase(Locale.ROOT));
         if (kind == Kind.SENT) {

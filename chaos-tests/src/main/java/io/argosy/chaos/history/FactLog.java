@@ -14,16 +14,19 @@ import java.nio.file.StandardOpenOption;
 import java.util.Locale;
 
 /**
- * Facts in a file, for another process to read while it grows. What was added is there even if this process is killed
- * at once. Thread-safe.
+ * Appends history events to a memory-mapped file that another process reads concurrently. An added event survives even
+ * if this process is killed immediately afterwards. Thread-safe.
  */
-@SuppressWarnings("EnumOrdinal") // Numbers live no longer than a run.
+@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
 public final class FactLog implements Closeable {
 
-    /** Of a fact: a word with kind, which and place, and one for each other field. */
+    /**
+     * The size of an event: one 8-byte word for {@code kind}, {@code which} and {@code place}, and one for each other
+     * field.
+     */
     static final int FACT_BYTES = 48;
 
-    /** The file grows by so much, and is mapped in such parts. */
+    /** The size of the chunks in which the file is extended and mapped. */
     static final int PART_BYTES = FACT_BYTES << 16;
 
     static final VarHandle WORDS = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.nativeOrder());
@@ -33,7 +36,7 @@ public final class FactLog implements Closeable {
     private long partBegin;
     private int position;
 
-    /** A new file. */
+    /** Creates the file, which must not exist. */
     public FactLog(Path path) {
         try {
             file = FileChannel.open(
@@ -54,16 +57,14 @@ public final class FactLog implements Closeable {
         part.putLong(position + 24, fact.beganNanos());
         part.putLong(position + 32, fact.endedNanos());
         part.putLong(position + 40, fact.millis());
-        // Last, and visible after all the rest: the reader waits for it.
+        // Write the header word last, with release semantics: the reader takes it as the sign that the event is
+        // complete.
         long head = (long) fact.kind().ordinal() << 56 | (long) fact.which() << 48 | (fact.place() & 0xffff_ffffL);
         WORDS.setRelease(part, position, head);
         position += FACT_BYTES;
     }
 
-    /**
-     * Members of a JSON object, for programs in other languages that write such a file: its sizes, and numbers of kinds
-     * of facts.
-     */
+    /** Returns the file's record sizes and event ordinals as JSON object members, for writers in other languages. */
     public static String jsonMembers() {
         return String.format(
                 Locale.ROOT,

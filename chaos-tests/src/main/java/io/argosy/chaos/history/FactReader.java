@@ -12,7 +12,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Reads what a {@link FactLog} holds, and later what came since. Not thread-safe. */
+/** Incrementally reads the file that a {@link FactLog} writes. Not thread-safe. */
 public final class FactReader implements Closeable {
 
     private static final Fact.Kind[] KINDS = Fact.Kind.values();
@@ -30,7 +30,7 @@ public final class FactReader implements Closeable {
         }
     }
 
-    /** Returns after the newest fact. */
+    /** Passes all events written since the previous call to {@code target}, without waiting for more. */
     public void readNew(Consumer<Fact> target) {
         for (Optional<Fact> fact = next(); fact.isPresent(); fact = next()) {
             target.accept(fact.get());

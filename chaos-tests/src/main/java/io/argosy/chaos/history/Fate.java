@@ -1,6 +1,6 @@
 package io.argosy.chaos.history;
 
-/** What became of a send. The highest one that was reported holds. */
+/** The outcome of a send. If several outcomes are reported for a message, the one declared last takes precedence. */
 enum Fate {
     OPEN,
     UNKNOWN,

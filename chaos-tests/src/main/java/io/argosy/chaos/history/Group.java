@@ -1,39 +1,41 @@
 package io.argosy.chaos.history;
 
-/** A consumer group of a run: who reads a topic, and how. */
+/** The consumer groups of a chaos run, each with its topic and consumer behavior. */
 public enum Group {
-    /** Simple consumers of our client, which leave some messages without an acknowledgement. */
+    /** Argosy simple consumers that leave some messages unacknowledged. */
     SIMPLE("chaos-simple", RunTopic.MAIN),
-    /** Push consumers of our client, whose listeners fail now and then. */
+    /** Argosy push consumers whose listeners occasionally fail. */
     PUSHED("chaos-pushed", RunTopic.MAIN),
-    /** Pull consumers that divide the queues among themselves and commit. */
+    /** Pull consumers that share the queues and commit their offsets. */
     SHARED("chaos-shared", RunTopic.MAIN),
-    /** Push consumers of the official client. */
+    /** Push consumers of the RocketMQ gRPC client. */
     OFFICIAL("chaos-official", RunTopic.MAIN),
     ORDERED("chaos-ordered", RunTopic.SEQUENCES),
     OFFICIAL_ORDERED("chaos-official-ordered", RunTopic.SEQUENCES),
-    /** Simple consumers of the official client. */
+    /** Simple consumers of the RocketMQ gRPC client. */
     OFFICIAL_SIMPLE("chaos-official-simple", RunTopic.SEQUENCES),
-    /** A push consumer of the official client for Node.js. */
+    /** A push consumer of the RocketMQ Node.js client. */
     NODE_ORDERED("chaos-node-ordered", RunTopic.SEQUENCES),
-    /** A simple one. */
+    /** A simple consumer of the RocketMQ Node.js client. */
     NODE_SIMPLE("chaos-node-simple", RunTopic.SEQUENCES),
-    /** Refuses everything. */
+    /** Push consumers that nack every message. */
     REFUSING("chaos-refusing", RunTopic.FAILING),
-    /** One pull consumer that goes back and forth: it need not see everything. */
+    /** A single pull consumer that seeks back and forth, and so may skip messages. */
     SEEKING("chaos-seeking", RunTopic.MAIN),
     /**
-     * Makes one message of each that it gets, for the topic of {@link #RESULTS}, and acknowledges in the same step.
-     * What it got is read off those results.
+     * Consumers that atomically acknowledge each message and send a copy to the {@link #RESULTS} topic. Their
+     * deliveries are derived from that topic.
      */
     PROCESSING("chaos-processing", RunTopic.FAILING),
-    /** Consumers that one message of a message group keeps from the others. Strikes start and end them. */
+    /**
+     * Consumers that hang or crash on the first message of a message group. {@code StuckStrikes} starts and stops them.
+     */
     STUCK("chaos-stuck-workers", RunTopic.STUCK);
 
-    /** Of {@link #PROCESSING}. */
+    /** The output topic of {@link #PROCESSING}. */
     public static final String RESULTS = "chaos-results";
 
-    /** Of {@link #REFUSING} and {@link #STUCK}: how often a message is handed out. */
+    /** The maximum delivery attempts of {@link #REFUSING} and {@link #STUCK}. */
     public static final int FEW_ATTEMPTS = 2;
 
     private static final int USUAL_ATTEMPTS = 17;
@@ -54,22 +56,22 @@ public enum Group {
         return topic;
     }
 
-    /** After so many a message is a dead letter. */
+    /** Returns the number of delivery attempts after which a message moves to the dead-letter queue. */
     int attempts() {
         return this == REFUSING || this == STUCK ? FEW_ATTEMPTS : USUAL_ATTEMPTS;
     }
 
-    /** Whether it may get messages of that sort. */
+    /** Returns whether this consumer group may receive messages of the given kind. */
     boolean reads(Sort sort) {
         return topic == sort.topic() && sort != Sort.PASSING;
     }
 
-    /** Whether it is known only in the end what it got. */
+    /** Returns whether this consumer group's deliveries are known only at the end of the run. */
     boolean isReadInTheEnd() {
         return this == PROCESSING;
     }
 
-    /** Whether it must: one that seeks may pass over messages. */
+    /** Returns whether this consumer group must receive every message of the given kind. */
     boolean mustGet(Sort sort) {
         return reads(sort) && this != SEEKING;
     }

@@ -9,30 +9,33 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What clients did and saw, and what that allows. Facts of different processes may come in any order; those of one in
- * its own. {@link #finish} judges, after all queues were read to their ends by way of {@link Fact#found}. Thread-safe.
+ * Collects the clients' events and checks them against the delivery guarantees. Events of one process must be added in
+ * order; those of different processes may interleave. Call {@link #finish} after the contents of all queues have been
+ * added as {@link Fact#found} events. Thread-safe.
  */
-@SuppressWarnings("EnumOrdinal") // Numbers live no longer than a run.
+@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
 public final class History {
 
     private static final Group[] GROUPS = Group.values();
 
-    /** An acknowledgement arrives sooner, if there is a leader. */
+    /** The maximum time for a consumer's acknowledgement to reach the broker while there is a leader. */
     private static final int ACK_MILLIS = 5_000;
 
-    /** A queue that is being read to its end. */
+    /** The state of the final read of one queue. */
     private static final class Read {
         private long next = -1;
-        /** Of all messages so far, the time at which the newest was sent. */
+        /** The latest send start time among the messages read so far. */
         private int newestBegan;
-        /** The newest one of each producer, or of each message group. */
+        /** The highest message ID read so far, by producer or by message group. */
         private final Map<Long, Long> newest = new HashMap<>();
     }
 
-    /** A pull consumer went on after what came next: only retention may have taken that. */
+    /**
+     * A pull consumer skipped ahead to {@code offset}, which is valid only if retention deleted the skipped messages.
+     */
     private record Jump(int place, long offset, String what) {}
 
-    /** Of one message group, in the order of the log. */
+    /** Two messages of one message group that are consecutive in the log. */
     private record Neighbours(long before, long id) {}
 
     private record Letter(Group group, long id) {}
@@ -41,20 +44,20 @@ public final class History {
     private final long baseMillis;
     private final Ledger ledger = new Ledger();
     private final Map<Integer, Read> queues = new HashMap<>();
-    /** Where pull consumers are; by reader and place. */
+    /** The next expected offset of each pull consumer, by reader and queue number. */
     private final Map<Long, Map<Integer, Long>> readers = new HashMap<>();
 
     private final List<Jump> jumps = new ArrayList<>();
     private final Commits commits = new Commits();
     private final Trims trims = new Trims();
-    /** The queue of each message group. */
+    /** The queue number of each message group. */
     private final Map<Long, Integer> sequences = new HashMap<>();
-    /** By group: messages that it was done with, and those of them that came again long after that. */
+    /** Counts by consumer group: acknowledged messages, and redeliveries long after an acknowledgement. */
     private final long[] done = new long[GROUPS.length];
 
     private final long[] again = new long[GROUPS.length];
     private final Turns turns = new Turns();
-    /** Messages of message groups, each with the one before it. */
+    /** Each FIFO message, paired with its predecessor in its message group. */
     private final List<Neighbours> neighbours = new ArrayList<>();
 
     private final List<Letter> letters = new ArrayList<>();
@@ -62,7 +65,7 @@ public final class History {
     private long delivered;
     private long deliveredAgain;
 
-    /** A run that begins now: at these readings of the two clocks. */
+    /** Creates the history of a run that starts at the given monotonic and wall-clock times. */
     public History(long baseNanos, long baseMillis) {
         this.baseNanos = baseNanos;
         this.baseMillis = baseMillis;
@@ -72,12 +75,12 @@ public final class History {
         return anomalies;
     }
 
-    /** When the run began. */
+    /** Returns the {@code nanoTime} at which the run started. */
     public long baseNanos() {
         return baseNanos;
     }
 
-    /** Milliseconds since the run began. */
+    /** Converts a {@code nanoTime} value to milliseconds since the start of the run. */
     public long millis(long nanos) {
         return (nanos - baseNanos) / 1_000_000;
     }
@@ -90,32 +93,37 @@ public final class History {
         return (int) (millis - baseMillis) + Ledger.BEGIN_MILLIS;
     }
 
-    /** Leaders, connections or clients broke: servers may take what consumers got at that time for lost. */
+    /**
+     * Records a period in which a leader, connection or client failed. The broker may treat deliveries from that period
+     * as lost.
+     */
     public synchronized void faulty(long fromNanos, long toNanos) {
         turns.faulty(fromNanos - baseNanos, toNanos - baseNanos);
     }
 
-    /** A client process has ended. */
+    /** Records that a client process has exited. */
     public synchronized void clientDied(long client, long nowNanos) {
         turns.died(client, nowNanos - baseNanos);
     }
 
-    /** A client process was stopped, and went on. */
+    /** Records a period in which a client process was suspended. */
     public synchronized void clientStoodStill(long client, long fromNanos, long toNanos) {
         turns.stoodStill(client, fromNanos - baseNanos, toNanos - baseNanos);
     }
 
-    /** Consumers end from now on, one after the other, and others get what they had. */
+    /**
+     * Records that consumers are shutting down from now on, so their messages may be redelivered to other consumers.
+     */
     public synchronized void consumersLeave(long nowNanos) {
         turns.closed(nowNanos - baseNanos);
     }
 
-    /** A queue has lost what it held before the offset, because it was old or the log was full. */
+    /** Records that retention has deleted a queue's messages before the given offset. */
     public synchronized void begins(int place, long offset) {
         trims.begins(place, offset);
     }
 
-    // ---- facts
+    // ---- events
 
     public synchronized void add(Fact fact) {
         switch (fact.kind()) {
@@ -221,7 +229,7 @@ public final class History {
         }
     }
 
-    /** A process may read for several groups. */
+    /** Returns the expected offsets of the event's pull consumer. One process can read for several consumer groups. */
     private Map<Integer, Long> at(Fact fact) {
         return readers.computeIfAbsent(fact.id() << 8 | fact.which(), first -> new HashMap<>());
     }
@@ -293,7 +301,7 @@ public final class History {
             }
             Long before = read.newest.get(key);
             if (before != null && before > id) {
-                // One whose send had no outcome may come late.
+                // A message whose send had an unknown outcome may be stored out of order.
                 if (sort == Sort.ORDERED || block.fate(i) == Fate.STORED) {
                     anomalies.add(
                             Anomaly.DISORDER,
@@ -310,7 +318,9 @@ public final class History {
         }
     }
 
-    /** No group may get a message before it was done with the one before it, or that one is a dead letter. */
+    /**
+     * Checks that no consumer group received a FIFO message before its predecessor was acknowledged or dead-lettered.
+     */
     private void oneAfterTheOther(long before, long id, Set<Letter> buried) {
         Block block = ledger.block(id);
         int i = Ledger.index(id);
@@ -334,9 +344,9 @@ public final class History {
         }
     }
 
-    // ---- the verdict
+    // ---- final check
 
-    /** How it went, in numbers. */
+    /** The message counts of a run. The component names are fields of {@code result.json}. */
     public record Totals(
             long sent,
             long stored,
@@ -348,8 +358,10 @@ public final class History {
             long messageGroups) {}
 
     /**
-     * @param groups that were there
-     * @param whole whether all queues were read to their ends; if not, nothing is said about what is missing
+     * Runs the final checks and returns the totals.
+     *
+     * @param groups the consumer groups that took part in the run
+     * @param whole whether all queues were read to the end; if false, missing messages are not reported
      */
     public synchronized Totals finish(Set<Group> groups, boolean whole) {
         for (Jump jump : jumps) {
@@ -364,7 +376,7 @@ public final class History {
         buried.forEach(this::mayBeLetter);
         for (Group group : groups) {
             int number = group.ordinal();
-            // Some acknowledgements are lost with a connection, or with the client.
+            // Tolerate some redeliveries, because acknowledgements can be lost when a connection or client fails.
             if (group != Group.SEEKING && again[number] > 100 && again[number] * 5 > done[number]) {
                 anomalies.add(
                         Anomaly.AFTER_ACK,
@@ -379,8 +391,8 @@ public final class History {
     }
 
     /**
-     * One attempt more may have been counted while the leader changed. What is stuck may have been moved by an
-     * operator. What a group has not finished when retention takes it becomes a letter at once.
+     * Checks that a message was not dead-lettered too early. A failover may count one extra attempt, an operator may
+     * move a stuck message, and retention immediately dead-letters unfinished messages that it deletes.
      */
     private void mayBeLetter(Letter letter) {
         Block block = ledger.block(letter.id);
@@ -398,12 +410,12 @@ public final class History {
         }
     }
 
-    /** Whether the group ever got it. */
+    /** Returns whether the message was ever delivered to the consumer group. */
     public synchronized boolean came(Group group, long id) {
         return ledger.block(id).times(group, Ledger.index(id)) > 0;
     }
 
-    /** Messages that must still come: to each of the groups. */
+    /** Returns the number of deliveries still outstanding, summed over the given consumer groups. */
     public synchronized long awaited(Set<Group> groups) {
         long[] count = new long[1];
         ledger.forEach((first, block) -> {
@@ -421,7 +433,7 @@ public final class History {
         return count[0];
     }
 
-    /** Messages that must become dead letters. */
+    /** Returns the number of messages that must end up in the dead-letter queue. */
     public synchronized long failing() {
         long[] count = new long[1];
         ledger.forEach((first, block) -> {
@@ -434,7 +446,7 @@ public final class History {
         return count[0];
     }
 
-    /** When its send began, in milliseconds since the run did; 0 if that is not known yet. */
+    /** Returns when a message's send started, in milliseconds since the start of the run, or 0 if not yet known. */
     public synchronized long beganMillis(long id) {
         return ledger.beganMillis(id);
     }

@@ -9,28 +9,31 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of each message, in blocks, so that growing copies nothing: 32 bytes a message, and 21 for each group
- * that got it. Times are milliseconds in 32 bits, from {@link #BEGIN_MILLIS} on; 0 is no time.
+ * A compact table of everything recorded about each message. It uses 32 bytes per message plus 21 per consumer group,
+ * in blocks so that it grows without copying. Times are 32-bit milliseconds that start at {@link #BEGIN_MILLIS}; 0
+ * means unset.
  */
-@SuppressWarnings("EnumOrdinal") // Numbers live no longer than a run.
+@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
 final class Ledger {
 
     static final int BLOCK = 4096;
 
-    /** The run's beginning. Clocks of other processes may show an earlier time. */
+    /**
+     * The time value of the start of the run. It is positive because other processes can report slightly earlier times.
+     */
     static final int BEGIN_MILLIS = 1_000_000;
 
     private static final Fate[] FATES = Fate.values();
     private static final Sort[] SORTS = Sort.values();
 
-    /** No client sends more than that; a larger number was never given. */
+    /** The upper bound of a producer's sequence numbers. An ID with a larger number was never sent. */
     private static final int NUMBER_MAX = 1 << 28;
 
     private static final int PRODUCERS_MAX = 1 << 16;
 
-    /** Of messages with neighbouring numbers. */
+    /** The data of a range of consecutive messages from one producer. */
     static final class Block {
-        /** Number of the {@link Sort}, from 1 on; 0 if it was never sent. */
+        /** The {@link Sort} ordinal plus 1, or 0 if the message was never sent. */
         final byte[] sorts = new byte[BLOCK];
 
         final byte[] fates = new byte[BLOCK];
@@ -40,7 +43,7 @@ final class Ledger {
         final int[] offsets = new int[BLOCK];
         final int[] began = new int[BLOCK];
         final int[] ended = new int[BLOCK];
-        /** When it may be seen: its time of day, or when its transaction was being committed. */
+        /** The earliest allowed delivery: the wall-clock delivery time, or the start of the transaction commit. */
         final int[] due = new int[BLOCK];
 
         final int[] tags = new int[BLOCK];
@@ -50,7 +53,7 @@ final class Ledger {
             return sorts[index] != 0;
         }
 
-        /** Of a message that was sent. */
+        /** Returns the kind of a message, which must have been sent. */
         Sort sort(int index) {
             return SORTS[sorts[index] - 1];
         }
@@ -59,7 +62,10 @@ final class Ledger {
             return FATES[fates[index]];
         }
 
-        /** Whether every group of its topic must get it: it was acknowledged, or it is there all the same. */
+        /**
+         * Returns whether the message must be delivered: its send was acknowledged, or it was found in the log and not
+         * canceled.
+         */
         boolean isThere(int index) {
             Fate fate = fate(index);
             return fate == Fate.STORED || (copies[index] > 0 && fate != Fate.NEVER);
@@ -74,21 +80,21 @@ final class Ledger {
             return known;
         }
 
-        /** How often the group got it. */
+        /** Returns how many times the message was delivered to the consumer group. */
         int times(Group group, int index) {
             Seen known = seen[group.ordinal()];
             return known == null ? 0 : known.times[index];
         }
     }
 
-    /** By one group. */
+    /** The deliveries of a block's messages to one consumer group. */
     static final class Seen {
         final byte[] times = new byte[BLOCK];
-        /** The first time. */
+        /** The monotonic time of the first delivery. */
         final int[] got = new int[BLOCK];
-        /** The time of day then. */
+        /** The wall-clock time of the first delivery. */
         final int[] gotDay = new int[BLOCK];
-        /** When the newest of those that got it had asked. */
+        /** The start time of the latest receive request that returned the message. */
         final int[] asked = new int[BLOCK];
 
         final int[] acknowledging = new int[BLOCK];
@@ -114,24 +120,24 @@ final class Ledger {
         return blocks.get(number);
     }
 
-    /** When its send began, in milliseconds since the run did; 0 if that is not known yet. */
+    /** Returns when a message's send started, in milliseconds since the start of the run, or 0 if not yet known. */
     long beganMillis(long id) {
         int began = block(id).began[index(id)];
         return began == 0 ? 0 : began - BEGIN_MILLIS;
     }
 
-    /** Whether it was sent with a message group. */
+    /** Returns whether the message was sent with a message group. */
     boolean isInTurn(long id) {
         Block block = block(id);
         return block.isSent(index(id)) && block.sort(index(id)).isInTurn();
     }
 
-    /** Of one that was: a number that its message group has alone. */
+    /** Returns a run-wide unique key for the message group of a FIFO message. */
     long messageGroup(long id) {
         return id >>> 32 << 32 | block(id).tags[index(id)];
     }
 
-    /** Hands over each block with the id of its first message, producer by producer. */
+    /** Passes each block and the ID of its first message to {@code target}, ordered by producer. */
     void forEach(BiConsumer<Long, Block> target) {
         for (int producer : new TreeSet<>(producers.keySet())) {
             List<Block> blocks = producers.getOrDefault(producer, List.of());
@@ -141,7 +147,7 @@ final class Ledger {
         }
     }
 
-    /** Of a message, for people. */
+    /** Describes a message for the report. */
     String text(long id) {
         Block block = block(id);
         int i = index(id);

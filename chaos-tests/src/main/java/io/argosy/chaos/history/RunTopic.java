@@ -1,14 +1,14 @@
 package io.argosy.chaos.history;
 
-/** A topic of a run. Queues of all topics have numbers of their own, called places. */
-@SuppressWarnings("EnumOrdinal") // Numbers live no longer than a run.
+/** The topics of a chaos run. Each queue has a number that is unique across topics; see {@link #place}. */
+@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
 public enum RunTopic {
     MAIN("chaos", 8),
-    /** Messages of a group stay in order. */
+    /** A FIFO topic. */
     SEQUENCES("chaos-sequences", 8),
-    /** Its messages always fail. */
+    /** A topic whose messages are nacked until they move to the dead-letter queue. */
     FAILING("chaos-failing", 2),
-    /** Messages of a group stay in order, and the first one is never done. */
+    /** A FIFO topic in which the first message of each message group is never acknowledged. */
     STUCK("chaos-stuck", 2);
 
     private static final int PLACES = 1000;
@@ -21,7 +21,7 @@ public enum RunTopic {
         this.queues = queues;
     }
 
-    /** As the cluster knows it. */
+    /** Returns the topic's name on the broker. */
     public String title() {
         return title;
     }
@@ -30,7 +30,7 @@ public enum RunTopic {
         return queues;
     }
 
-    /** Whether its messages have message groups. */
+    /** Returns whether the topic's messages have message groups. */
     public boolean isInOrder() {
         return this == SEQUENCES || this == STUCK;
     }
@@ -39,7 +39,7 @@ public enum RunTopic {
         return ordinal() * PLACES + queue;
     }
 
-    /** Of the only queue of a topic that comes and goes. */
+    /** Returns the run-wide queue number for the single queue of a temporary topic. */
     public static int passingPlace(int number) {
         return values().length * PLACES + number;
     }

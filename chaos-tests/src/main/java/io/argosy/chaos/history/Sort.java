@@ -1,26 +1,26 @@
 package io.argosy.chaos.history;
 
-/** What is promised of a message. */
+/** The kinds of messages in a chaos run, each with its own guarantee. */
 public enum Sort {
-    /** In order with all others that its producer sends to that queue. */
+    /** Must be stored in send order relative to the producer's other messages to the same queue. */
     ORDERED(RunTopic.MAIN),
-    /** Anywhere. */
+    /** Has no ordering guarantee and may be stored in any queue. */
     PLAIN(RunTopic.MAIN),
-    /** Not before its time. */
+    /** A delayed message, which must not be delivered before its delivery time. */
     LATER(RunTopic.MAIN),
-    /** Not before its transaction is committed. */
+    /** A transactional message, which must not be delivered before its transaction commits. */
     HALF(RunTopic.MAIN),
-    /** All of those that were sent together, or none. */
+    /** Part of an atomic send, of which either all messages or none must be stored. */
     TOGETHER(RunTopic.MAIN),
-    /** In order with all others of its message group, one at a time. */
+    /** A FIFO message, which must be delivered in order and one at a time within its message group. */
     SEQUENCE(RunTopic.SEQUENCES),
-    /** Fails until it is a dead letter, once. */
+    /** Is always nacked, and must reach the dead-letter queue exactly once. */
     FAILING(RunTopic.FAILING),
-    /** Ends each consumer that works on it, until it is a dead letter; or an operator makes it one. */
+    /** Crashes or hangs every consumer that processes it, until the broker or an operator dead-letters it. */
     STUCK(RunTopic.STUCK),
-    /** Waits for one of those, as the next ones of its message group, and has done nothing wrong. */
+    /** Is queued behind a {@link #STUCK} message in its message group, and must not be dead-lettered. */
     WAITING(RunTopic.STUCK),
-    /** To a topic that is deleted soon; its client looks itself whether it is there. */
+    /** Is sent to a temporary topic, which the sender reads back before deleting it. */
     PASSING(RunTopic.MAIN);
 
     private final RunTopic topic;
@@ -33,12 +33,12 @@ public enum Sort {
         return topic;
     }
 
-    /** Whether it has a message group, in which it waits for its turn. */
+    /** Returns whether messages of this kind have a message group. */
     boolean isInTurn() {
         return topic.isInOrder();
     }
 
-    /** Whether it gets its place when it is sent, and not later. */
+    /** Returns whether messages of this kind get their queue offset when they are sent, rather than later. */
     boolean isPlacedAtOnce() {
         return this != LATER && this != HALF;
     }

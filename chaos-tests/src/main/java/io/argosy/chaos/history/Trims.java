@@ -4,15 +4,15 @@ import io.argosy.chaos.history.Ledger.Block;
 import java.util.HashMap;
 import java.util.Map;
 
-/** What retention took: the oldest messages of a full log, read or not. */
+/** Tracks which messages retention may have deleted, so that the checker does not report them as lost. */
 final class Trims {
 
-    /** No send takes longer. */
+    /** The upper bound on the duration of a send. */
     private static final int SEND_MILLIS_MAX = 300_000;
 
-    /** The first offset that a queue still has; only queues that lost something. */
+    /** The first retained offset of each queue that was trimmed. */
     private final Map<Integer, Long> begins = new HashMap<>();
-    /** What was sent later was not taken. */
+    /** The latest send time that a deleted message can have. */
     private int newestMillis;
 
     void begins(int place, long offset) {
@@ -21,7 +21,7 @@ final class Trims {
         }
     }
 
-    /** The first message that a queue still has. */
+    /** Updates the send time bound if the given message is the first retained message of a trimmed queue. */
     void found(int place, long offset, Block block, int i) {
         if (begins.getOrDefault(place, -1L) == offset) {
             int there = block.ended[i] != 0 ? block.ended[i] : block.began[i] + SEND_MILLIS_MAX;
@@ -29,12 +29,12 @@ final class Trims {
         }
     }
 
-    /** The first offset that is left. */
+    /** Returns the first retained offset of a queue. */
     long begin(int place) {
         return begins.getOrDefault(place, 0L);
     }
 
-    /** Whether a message that is not in the log may have been in it. */
+    /** Returns whether retention may have deleted the message. */
     boolean mayHaveTaken(Block block, int i) {
         if (begins.isEmpty()) {
             return false;

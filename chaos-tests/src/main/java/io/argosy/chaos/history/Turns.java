@@ -9,33 +9,32 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * When consumers worked on messages of message groups. In each consumer group one message of a message group is in work
- * at a time, whichever consumer has it. Times are nanoseconds since the run began.
+ * Checks that each consumer group processes only one message of a message group at a time, across all its consumers.
+ * Times are nanoseconds since the start of the run.
  *
- * <p>A second copy may come in between only where docs/concepts/guarantees.md allows it: the client was killed or stood still,
- * or the message was handed out while a leader, a connection or a client broke. What was handed out while all was well
- * stays with its consumer.
+ * <p>A concurrent redelivery is allowed only in the cases that docs/concepts/guarantees.md lists: the client was killed
+ * or suspended, or the message was delivered while a leader, connection or client was failing.
  */
-@SuppressWarnings("EnumOrdinal") // Numbers live no longer than a run.
+@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
 final class Turns {
 
     private static final long SECOND = 1_000_000_000;
 
     /**
-     * A client that servers have not heard of for 12 s is gone, and others get its messages. Its connection may end
-     * before it stops.
+     * The pause after which a client's messages may be redelivered. The broker drops a client after 12 s without
+     * contact, and the connection may have ended before the pause began.
      */
     private static final long AWAY_NANOS = 10 * SECOND;
 
     /**
-     * What may not have reached its consumer comes again after 30 s. The first copy may have waited in its client for a
-     * while.
+     * The minimum time before a possibly lost delivery is repeated. The broker waits 30 s, but the first delivery may
+     * have spent some of that time in the client's buffer.
      */
     private static final long AGAIN_NANOS = 20 * SECOND;
 
     private record Span(long fromNanos, long toNanos) {}
 
-    /** One message at one consumer. */
+    /** One message delivered to one consumer. */
     private record Copy(int group, long client, long id) {}
 
     /** The messages of one message group in one consumer group. */
@@ -66,7 +65,7 @@ final class Turns {
         open.computeIfAbsent(copy, first -> new ArrayDeque<>()).add(work);
     }
 
-    /** The consumer is about to say that it is done, or has failed. */
+    /** Records that a consumer is about to acknowledge or nack a message. */
     void ends(int group, long client, long id, long nowNanos) {
         Copy copy = new Copy(group, client, id);
         Deque<Work> begun = open.get(copy);
@@ -78,7 +77,7 @@ final class Turns {
         }
     }
 
-    /** The process of a client has ended, and its work with it. */
+    /** Records that a client process has exited, which ends all its processing. */
     void died(long client, long nowNanos) {
         ends.put(client, nowNanos);
     }
@@ -87,12 +86,12 @@ final class Turns {
         away.computeIfAbsent(client, first -> new ArrayList<>()).add(new Span(fromNanos, toNanos));
     }
 
-    /** Leaders or connections broke: what was on its way then may come again. */
+    /** Records a period of leader or connection failure. Messages in flight during that period may be redelivered. */
     void faulty(long fromNanos, long toNanos) {
         faults.add(new Span(fromNanos, toNanos));
     }
 
-    /** Consumers leave, and hand over what they have. */
+    /** Records that consumers are shutting down. Later deliveries are not checked. */
     void closed(long nowNanos) {
         closedNanos = Math.min(closedNanos, nowNanos);
     }
@@ -131,11 +130,11 @@ final class Turns {
         }
     }
 
-    /** Whether the next one is a copy that may come while this one is in work: from then on that one counts. */
+    /** Returns whether {@code next} is an allowed redelivery that supersedes {@code work}. */
     private boolean gaveWay(Work work, Work next) {
         boolean gaveWay = work.copy.id == next.copy.id && mayComeAgain(work, next.fromNanos);
         if (gaveWay && work.copy.equals(next.copy)) {
-            // Of two copies at one consumer it is unknown which one ended first.
+            // If one consumer received the message twice, it is unknown which delivery finished first.
             next.toNanos = Math.min(next.toNanos, work.toNanos);
         }
         return gaveWay;
@@ -145,7 +144,7 @@ final class Turns {
         return Math.min(work.toNanos, ends.getOrDefault(work.copy.client, Long.MAX_VALUE));
     }
 
-    /** The servers had to take it for lost, or for one that never arrived. */
+    /** Returns whether the broker was allowed to treat the delivery as lost and to redeliver the message. */
     private boolean mayComeAgain(Work work, long nowNanos) {
         boolean gone = away.getOrDefault(work.copy.client, List.of()).stream()
                 .anyMatch(span -> Math.min(span.toNanos, nowNanos) - span.fromNanos >= AWAY_NANOS

@@ -7,14 +7,17 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** Judges each message in the end, by what became of its send, what is in the log, and what groups got. */
-@SuppressWarnings("EnumOrdinal") // Numbers live no longer than a run.
+/** Checks each message at the end of a run by comparing its send outcome, the log contents and its deliveries. */
+@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
 final class Verdict {
 
-    /** Sends of one kind by one client may fail for that long: no replica answers, or the client has just begun. */
+    /**
+     * How long all of a client's sends of one kind may fail before this counts as an anomaly. Shorter periods occur
+     * during outages and client startup.
+     */
     private static final int REFUSED_MILLIS = 60_000;
 
-    /** What a producer sent of one kind. */
+    /** A summary of one producer's sends of one message kind. */
     private static final class Sent {
         private final long first;
         private int fromMillis = Integer.MAX_VALUE;
@@ -38,7 +41,7 @@ final class Verdict {
     private long sent;
     private long unknownButStored;
 
-    /** @param whole whether all queues were read to their ends */
+    /** @param whole whether all queues were read to the end */
     Verdict(Ledger ledger, Trims trims, Anomalies anomalies, Set<Group> groups, boolean whole) {
         this.ledger = ledger;
         this.trims = trims;
@@ -74,7 +77,7 @@ final class Verdict {
         Sent all = kinds.computeIfAbsent(new Kind(id >>> 32, block.sort(i)), first -> new Sent(id));
         all.fromMillis = Math.min(all.fromMillis, block.began[i]);
         all.toMillis = Math.max(all.toMillis, block.began[i]);
-        // What was recalled or rolled back had been acknowledged before.
+        // Recalled and rolled-back messages were acknowledged first.
         all.stored |= fate == Fate.STORED || fate == Fate.UNSURE || block.copies[i] > 0;
     }
 
@@ -92,7 +95,7 @@ final class Verdict {
         Sort sort = block.sort(i);
         Fate fate = block.fate(i);
         if (sort == Sort.HALF && block.due[i] == 0) {
-            // It was never said that it shall be seen.
+            // The transaction was never committed, so the message must not be visible.
             fate = Fate.NEVER;
         }
         boolean missing = whole && block.copies[i] == 0 && !trims.mayHaveTaken(block, i);
@@ -136,7 +139,7 @@ final class Verdict {
         }
     }
 
-    /** With the one before it, if both were sent together. */
+    /** Checks that a message and its predecessor in the same atomic send were either both stored or both not stored. */
     private void together(long id, Block block, int i, boolean missing) {
         Block before = ledger.block(id - 1);
         int at = Ledger.index(id - 1);
@@ -149,7 +152,7 @@ final class Verdict {
         }
     }
 
-    /** What a group got. */
+    /** Checks the deliveries of a message to one consumer group. */
     private void judge(long id, Block block, int i, Group group, Fate fate, Sort sort) {
         Seen seen = block.seenBy(group.ordinal());
         long at = (long) seen.got[i] - Ledger.BEGIN_MILLIS;

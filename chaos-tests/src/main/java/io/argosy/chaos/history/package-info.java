@@ -1,4 +1,8 @@
-/** What clients saw of a run, and what must be true of it. Knows no cluster: histories can be made by hand. */
+/**
+ * Records what the clients of a chaos run observed and checks it against the delivery guarantees. Clients write
+ * {@link Fact} events to files, and {@link History} checks them. The package does not depend on a cluster, so tests can
+ * construct histories directly.
+ */
 @NullMarked
 package io.argosy.chaos.history;
 

@@ -16,31 +16,30 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Takes connections on a port of its own to another one. What happens to their bytes can be changed at any time, for
- * each direction alone: held, they arrive once they are let go, as after a partition, and both ends believe the
- * connection alive.
+ * A TCP proxy that injects network faults, separately for each direction. Blocked bytes are delivered when the fault
+ * ends, and the connection stays open meanwhile, as in a network partition.
  */
 public final class FaultProxy implements AutoCloseable {
 
     private static final int BUFFER_BYTES = 64 << 10;
 
-    /** One direction of all connections. */
+    /** The fault state of one direction, shared by all connections of the proxy. */
     public static final class Way {
         private boolean held;
         private boolean closed;
         private long delayNanos;
-        /** 0 for any. */
+        /** The bandwidth limit, or 0 for no limit. */
         private long bytesPerSecond;
 
         private boolean silent;
         private long heldBytes;
 
-        /** No byte arrives any more. */
+        /** Blocks all traffic in this direction. */
         public synchronized void hold() {
             held = true;
         }
 
-        /** What was held arrives, and all that follows. */
+        /** Clears all faults and delivers the blocked bytes. */
         public synchronized void letGo() {
             held = false;
             delayNanos = 0;
@@ -50,17 +49,17 @@ public final class FaultProxy implements AutoCloseable {
             notifyAll();
         }
 
-        /** Each read takes so much longer. */
+        /** Delays each forwarded chunk by the given time. */
         public synchronized void delay(long millis) {
             delayNanos = TimeUnit.MILLISECONDS.toNanos(millis);
         }
 
-        /** No more than that gets through. */
+        /** Limits the bandwidth. */
         public synchronized void narrow(long bytesASecond) {
             bytesPerSecond = bytesASecond;
         }
 
-        /** Half-open: that one end is gone is kept from the other. */
+        /** Simulates half-open connections: when one end closes, the other end is not notified. */
         public synchronized void keepSilent() {
             silent = true;
         }
@@ -76,7 +75,9 @@ public final class FaultProxy implements AutoCloseable {
             }
         }
 
-        /** How many bytes were held up or delayed since all was well: a fault that stopped nothing was none. */
+        /**
+         * Returns the number of bytes blocked or delayed by the current fault. Zero means that the fault had no effect.
+         */
         public synchronized long hinderedBytes() {
             return heldBytes;
         }
@@ -111,7 +112,7 @@ public final class FaultProxy implements AutoCloseable {
     private volatile boolean refusing;
     private final AtomicLong refused = new AtomicLong();
 
-    /** On loopback, to a port there. */
+    /** Starts a proxy on a free loopback port that forwards to {@code targetPort} on loopback. */
     public FaultProxy(int targetPort) {
         this.target = new InetSocketAddress(InetAddress.getLoopbackAddress(), targetPort);
         try {
@@ -132,32 +133,32 @@ public final class FaultProxy implements AutoCloseable {
         return server.getLocalPort();
     }
 
-    /** To the target. */
+    /** Returns the direction toward the target. */
     public Way there() {
         return there;
     }
 
-    /** From the target. */
+    /** Returns the direction from the target back to the caller. */
     public Way back() {
         return back;
     }
 
-    /** New connections are closed at once, or accepted again. Returns how many were refused since the last call. */
+    /** Sets whether new connections are closed immediately. Returns the number rejected since the previous call. */
     public long refuse(boolean on) {
         refusing = on;
         return refused.getAndSet(0);
     }
 
-    /** Breaks all connections; returns how many there were. */
+    /** Resets all connections and returns their number. */
     public int reset() {
         int count = 0;
         for (Socket socket : open) {
             count++;
             try {
-                // Without a farewell.
+                // Close with a TCP RST instead of a FIN.
                 socket.setSoLinger(true, 0);
             } catch (SocketException e) {
-                // It is closed already.
+                // The socket is already closed.
             }
             close(socket);
         }
@@ -187,7 +188,7 @@ public final class FaultProxy implements AutoCloseable {
                 start(() -> pump(near, far, there, back), "proxy there");
                 start(() -> pump(far, near, back, there), "proxy back");
             } catch (IOException ended) {
-                // The next one is another matter; a closed server ends the loop.
+                // Continue with the next connection. The loop ends if the server socket was closed.
             }
         }
     }
@@ -205,12 +206,12 @@ public final class FaultProxy implements AutoCloseable {
                     if (!opposite.isSilent()) {
                         throw gone;
                     }
-                    // Half-open: what is sent to the dead end disappears.
+                    // Half-open connection: discard the bytes sent to the closed end.
                 }
             }
             way.awaitWord();
         } catch (IOException broken) {
-            // So is the other half.
+            // The connection failed. The finally block closes both sockets.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
@@ -224,7 +225,7 @@ public final class FaultProxy implements AutoCloseable {
         try {
             socket.close();
         } catch (IOException e) {
-            // It is gone either way.
+            // The socket is unusable whether or not closing succeeded.
         }
     }
 
@@ -233,7 +234,7 @@ public final class FaultProxy implements AutoCloseable {
         try {
             server.close();
         } catch (IOException e) {
-            // The port is free at the end of the process at the latest.
+            // The port is released when the process exits.
         }
         there.close();
         back.close();

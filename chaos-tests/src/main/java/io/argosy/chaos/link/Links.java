@@ -13,12 +13,12 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * A proxy for each directed link of a cluster: from each replica to each other one, and from all clients to each.
- * Replicas that came before a new one share a link to it.
+ * Owns a {@link FaultProxy} for each directed link of a cluster: from each replica to each other replica, and from the
+ * clients to each replica. When a replica is added, the existing replicas share one proxy to it.
  */
 public final class Links implements AutoCloseable {
 
-    /** Those of which a replica did not know at its start. */
+    /** The source ID that stands for all replicas that started before the target replica was added. */
     private static final int EARLIER = 0;
 
     private record Pair(int from, int to) implements Comparable<Pair> {
@@ -34,8 +34,8 @@ public final class Links implements AutoCloseable {
     private final Map<Integer, FaultProxy> clients = new TreeMap<>();
 
     /**
-     * @param list file in which {@code cluster.sh} looks for the proxies' ports
-     * @param clientPort of each replica, from 1 on; its port for peers is the next one
+     * @param list the file from which {@code cluster.sh} reads the proxy ports
+     * @param clientPort maps a replica ID, starting at 1, to its client port; the peer port is one higher
      */
     public Links(int replicas, Path list, IntUnaryOperator clientPort) {
         this.list = list;
@@ -51,7 +51,7 @@ public final class Links implements AutoCloseable {
         save();
     }
 
-    /** Before a new replica is started: it gets links to all others, and they one to it. */
+    /** Creates the proxies for a new replica. Call this before starting the replica. */
     public void add(int replica) {
         for (int other : clients.keySet()) {
             peers.put(new Pair(replica, other), new FaultProxy(clientPort.applyAsInt(other) + 1));
@@ -61,7 +61,7 @@ public final class Links implements AutoCloseable {
         save();
     }
 
-    /** After a replica has left for good. */
+    /** Closes the proxies of a replica that was removed permanently. */
     public void remove(int replica) {
         peers.entrySet().removeIf(link -> {
             boolean ends = link.getKey().from == replica || link.getKey().to == replica;
@@ -92,19 +92,21 @@ public final class Links implements AutoCloseable {
                 .orElseThrow(() -> new IllegalArgumentException("no link from " + from + " to " + to));
     }
 
-    /** All that goes from one replica to another, on connections that either of them opened. */
+    /**
+     * Returns the directions that carry traffic from one replica to another, whichever of them opened the connection.
+     */
     public List<FaultProxy.Way> between(int from, int to) {
         return List.of(link(from, to).there(), link(to, from).back());
     }
 
-    /** All that the other replicas send to this one. */
+    /** Returns the directions that carry traffic from the other replicas to this replica. */
     public List<FaultProxy.Way> toReplica(int replica) {
         return others(replica)
                 .flatMap(other -> between(other, replica).stream())
                 .toList();
     }
 
-    /** All that this replica sends to the other ones. */
+    /** Returns the directions that carry traffic from this replica to the other replicas. */
     public List<FaultProxy.Way> fromReplica(int replica) {
         return others(replica)
                 .flatMap(other -> between(replica, other).stream())
@@ -115,24 +117,26 @@ public final class Links implements AutoCloseable {
         return clients.keySet().stream().filter(other -> other != replica);
     }
 
-    /** All between clients and replicas, in both directions. */
+    /** Returns both directions of all links between clients and replicas. */
     public List<FaultProxy.Way> ofClients() {
         return clients.values().stream()
                 .flatMap(link -> Stream.of(link.there(), link.back()))
                 .toList();
     }
 
-    /** Clients cannot connect to this replica any more, or can again; returns how many tried since the last call. */
+    /**
+     * Sets whether client connections to a replica are rejected. Returns the number rejected since the previous call.
+     */
     public long refuseClients(int replica, boolean on) {
         return Optional.ofNullable(clients.get(replica)).orElseThrow().refuse(on);
     }
 
-    /** Breaks all connections of clients; returns how many there were. */
+    /** Resets all client connections and returns their number. */
     public int resetClients() {
         return clients.values().stream().mapToInt(FaultProxy::reset).sum();
     }
 
-    /** Breaks all connections between replicas; returns how many there were. */
+    /** Resets all connections between replicas and returns their number. */
     public int resetPeers() {
         return peers.values().stream().mapToInt(FaultProxy::reset).sum();
     }

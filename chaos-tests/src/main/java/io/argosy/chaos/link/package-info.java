@@ -1,4 +1,4 @@
-/** Connections that can be held, slowed and broken. */
+/** TCP proxies that block, delay, throttle and reset the connections of a test cluster. */
 @NullMarked
 package io.argosy.chaos.link;
 

@@ -22,8 +22,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * One client process. Takes a word a line from standard input: {@code silence} and {@code speak}; {@code settle}, after
- * which it sends no more and answers {@code settled} once the outcome of all sends is known. It ends with its input.
+ * A client process of a chaos run. It reads one command per line from standard input: {@code silence} pauses sending,
+ * {@code speak} resumes it, and {@code settle} stops it and prints {@code settled} when all sends have completed. The
+ * process exits at the end of its input.
  */
 @Command(name = "load")
 public final class LoadMain implements Callable<Integer> {
@@ -64,8 +65,8 @@ public final class LoadMain implements Callable<Integer> {
         System.exit(new CommandLine(new LoadMain()).execute(args));
     }
 
-    /** Something that no fault explains: the process ends, and with it the run. */
-    @SuppressWarnings("SystemExitOutsideMain") // No thread of a client must go on.
+    /** Halts the process after an error that no injected fault explains, which fails the run. */
+    @SuppressWarnings("SystemExitOutsideMain") // All client threads must stop immediately.
     static void fail(Throwable failure) {
         System.err.println("this client cannot go on: " + failure);
         for (StackTraceElement frame : failure.getStackTrace()) {
@@ -74,7 +75,7 @@ public final class LoadMain implements Callable<Integer> {
         Runtime.getRuntime().halt(70);
     }
 
-    /** Without a cluster, which may be gone already, an orderly end can take long. */
+    /** Halts the process after a timeout, because a clean shutdown can take long if the cluster has already stopped. */
     private static void haltSoon() {
         Thread halting = new Thread(
                 () -> {
@@ -87,7 +88,7 @@ public final class LoadMain implements Callable<Integer> {
     }
 
     @Override
-    @SuppressWarnings("try") // Consumers work by themselves until they are closed.
+    @SuppressWarnings("try") // The consumers run in the background until they are closed.
     public Integer call() throws Exception {
         try (FactLog log = new FactLog(facts)) {
             Receiving receiving = new Receiving(log, number, patient);

@@ -21,13 +21,16 @@ import org.apache.rocketmq.client.apis.consumer.MessageListener;
 import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
 import org.apache.rocketmq.client.apis.message.MessageView;
 
-/** Consumers of the official client. */
+/** Runs the chaos consumers that use the RocketMQ gRPC client. */
 final class OfficialConsumers implements AutoCloseable {
 
     private static final Duration AWAIT = Duration.ofSeconds(2);
     private static final Duration INVISIBLE = Duration.ofSeconds(30);
 
-    /** What is left of an answer then is left alone, before others get it. */
+    /**
+     * The time after which the rest of a received batch is skipped, well before the broker redelivers it to other
+     * consumers.
+     */
     private static final long FRESH_NANOS = Duration.ofSeconds(15).toNanos();
 
     private static final int RECEIVERS = 16;
@@ -57,9 +60,9 @@ final class OfficialConsumers implements AutoCloseable {
     }
 
     /**
-     * A push consumer that lives as long as its process.
+     * Starts a push consumer that runs until the process exits.
      *
-     * @param work says whether it is done with a message
+     * @param work processes a message body and returns whether to acknowledge it
      */
     static void push(String endpoints, Group group, Predicate<byte[]> work) throws ClientException {
         MessageListener listener = view -> work.test(body(view)) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE;
@@ -74,7 +77,7 @@ final class OfficialConsumers implements AutoCloseable {
         return body;
     }
 
-    /** @param failsOf one of so many fails the first time */
+    /** @param failsOf one in this many messages fails on its first delivery */
     private boolean isDone(Group group, MessageView view, int failsOf) {
         OptionalLong id = receiving.got(group, body(view), 0);
         if (view.getDeliveryAttempt() == 1 && view.getMessageId().hashCode() % failsOf == 0) {
@@ -90,13 +93,16 @@ final class OfficialConsumers implements AutoCloseable {
             try {
                 take(group, consumer);
             } catch (ClientException | RuntimeException e) {
-                // The leader died: what was not acknowledged comes again.
+                // The leader failed. Unacknowledged messages will be redelivered.
                 Patience.pause(50);
             }
         }
     }
 
-    /** What follows a message in its message group is left alone if that one is not done: it comes again after it. */
+    /**
+     * Receives and processes one batch. After a message fails, the rest of its message group is skipped, to be
+     * redelivered in order.
+     */
     private void take(Group group, SimpleConsumer consumer) throws ClientException {
         Set<String> held = new HashSet<>();
         List<MessageView> views = consumer.receive(16, INVISIBLE);

@@ -23,16 +23,16 @@ import org.apache.rocketmq.client.apis.producer.Transaction;
 import org.apache.rocketmq.client.apis.producer.TransactionChecker;
 import org.apache.rocketmq.client.apis.producer.TransactionResolution;
 
-/** By the Java client of Apache RocketMQ 5, as it is. */
+/** Sends chaos messages with the unmodified Apache RocketMQ 5 gRPC client. */
 final class OfficialSending implements Sending {
 
     private static final int THREADS = 4;
 
     private final Producer producer;
-    /** Transactions and recalls block. */
+    /** Runs transactions and recalls, for which the client has only blocking calls. */
     private final ExecutorService blocking = Executors.newFixedThreadPool(THREADS);
 
-    /** @param committing hears of transactions that are committed because the cluster asked */
+    /** @param committing called with the message ID before a transaction is committed in response to a status check */
     OfficialSending(OfficialClient client, LongConsumer committing) throws ClientException {
         TransactionChecker checker = view -> {
             byte[] body = new byte[view.getBody().remaining()];
@@ -126,7 +126,7 @@ final class OfficialSending implements Sending {
         throw new UnsupportedOperationException("the official client cannot send together");
     }
 
-    /** It does not tell a refusal from an answer that was lost. */
+    /** Returns false, because this client does not distinguish a rejection from a lost response. */
     @Override
     public boolean nothingHappened(Throwable failure) {
         return false;

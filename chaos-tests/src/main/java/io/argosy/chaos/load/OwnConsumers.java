@@ -26,7 +26,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Consumers of all kinds of our own client, one for each group. */
+/** Runs the chaos consumers that use the Argosy Java client, one per consumer group. */
 final class OwnConsumers implements AutoCloseable {
 
     private static final Duration INVISIBLE = Duration.ofSeconds(15);
@@ -42,8 +42,8 @@ final class OwnConsumers implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * @param process number that no other one of the run has
-     * @param groups of which it has a member each, of those that our client can be in
+     * @param process the process number, unique within the run
+     * @param groups the consumer groups to join; groups meant for other clients are ignored
      */
     OwnConsumers(ArgosyClient client, Receiving receiving, int process, long seed, Set<Group> groups) {
         this.client = client;
@@ -74,7 +74,7 @@ final class OwnConsumers implements AutoCloseable {
         });
     }
 
-    /** One of {@code failsOf} attempts fails. */
+    /** Starts a push consumer that fails one in {@code failsOf} delivery attempts. */
     private void push(Group group, int failsOf, Random random) {
         pushing.add(client.pushConsumer(group.title())
                 .subscribe(group.topic().title())
@@ -93,7 +93,7 @@ final class OwnConsumers implements AutoCloseable {
                 .build());
     }
 
-    /** Leaders change, and what was not acknowledged or committed comes again. */
+    /** Backs off briefly after an error, such as a failover. Unacknowledged messages will be redelivered. */
     private static void rest() {
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
     }
@@ -113,7 +113,7 @@ final class OwnConsumers implements AutoCloseable {
         }
     }
 
-    /** One of twenty is left without an acknowledgement. */
+    /** Receives one batch and leaves one in twenty messages unacknowledged. */
     private void take(SimpleConsumer consumer, Random random) {
         long askedNanos = System.nanoTime();
         List<ReceivedMessage> done = new ArrayList<>();
@@ -151,7 +151,10 @@ final class OwnConsumers implements AutoCloseable {
         }
     }
 
-    /** Now and then it takes so long that somebody else gets the message meanwhile. */
+    /**
+     * Acknowledges a message and sends its result atomically. Occasionally waits first until the invisible duration
+     * expires, so that another consumer also receives the message.
+     */
     private static void process(Producer producer, ReceivedMessage message, Random random) {
         if (random.nextInt(500) == 0) {
             LockSupport.parkNanos(INVISIBLE.toNanos());
@@ -162,7 +165,7 @@ final class OwnConsumers implements AutoCloseable {
         try {
             var unused = step.send();
         } catch (ArgosyException.UnknownOutcome e) {
-            // Perhaps it is done: another time does no harm.
+            // The first attempt may have succeeded. Retrying is safe.
             var unused = step.send();
         }
     }
@@ -207,7 +210,7 @@ final class OwnConsumers implements AutoCloseable {
                         consumer.subscribe(RunTopic.MAIN.title());
                         subscribed = true;
                     }
-                    // What this poll brings may have been asked for while the last one went on.
+                    // The offsets that this poll resumes from may have been requested during the previous poll.
                     resuming.askedNanos = polledNanos;
                     polledNanos = System.nanoTime();
                     got(Group.SHARED, consumer.poll(POLL), 0);
@@ -216,7 +219,7 @@ final class OwnConsumers implements AutoCloseable {
                         commit(consumer);
                     }
                 } catch (ArgosyException | IllegalStateException e) {
-                    // Another one may read the queue by now.
+                    // The queue may have been reassigned to another consumer.
                     rest();
                 }
             }
@@ -231,7 +234,7 @@ final class OwnConsumers implements AutoCloseable {
         }
     }
 
-    /** Reads all queues, and goes back or ahead in one of them now and then. */
+    /** Reads all queues, and periodically seeks to a random recent offset in one of them. */
     private void seek(Random random) {
         try (PullConsumer consumer = client.pullConsumer(Group.SEEKING.title()).build()) {
             long soughtNanos = System.nanoTime();

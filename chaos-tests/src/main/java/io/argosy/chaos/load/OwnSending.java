@@ -18,12 +18,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.LongConsumer;
 
-/** By our own client. */
+/** Sends chaos messages with the Argosy Java client. */
 final class OwnSending implements Sending {
 
     private final Producer producer;
 
-    /** @param committing hears of transactions that are committed because the cluster asked */
+    /** @param committing called with the message ID before a transaction is committed in response to a status check */
     OwnSending(ArgosyClient client, LongConsumer committing) {
         producer = client.producer()
                 .transactionChecker(

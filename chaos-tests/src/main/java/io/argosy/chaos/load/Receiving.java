@@ -10,16 +10,16 @@ import java.util.Random;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Writes down what consumers get. */
+/** Records the deliveries and acknowledgements of a client's consumers in the history file. */
 final class Receiving {
 
-    /** Longer than servers wait for a message that may not have arrived. */
+    /** The duration of slow processing. It exceeds the time after which the broker repeats a possibly lost delivery. */
     private static final int LONG_MILLIS = 40_000;
 
-    /** One of so many takes that long. */
+    /** One in this many FIFO messages is processed slowly. */
     private static final int LONG_OF = 100;
 
-    /** Other messages have their turn meanwhile. */
+    /** The maximum number of messages in slow processing at once, so that other messages still make progress. */
     private static final int LONG_AT_ONCE = 4;
 
     private static final int SHORT_MILLIS_MAX = 10;
@@ -29,8 +29,8 @@ final class Receiving {
     private final Semaphore longOnes;
 
     /**
-     * @param client number that no other process of the run has
-     * @param patient whether some messages of message groups take very long
+     * @param client the process number, unique within the run
+     * @param patient whether some FIFO messages are processed very slowly
      */
     Receiving(FactLog facts, int client, boolean patient) {
         this.facts = facts;
@@ -39,8 +39,10 @@ final class Receiving {
     }
 
     /**
-     * @param askedNanos 0 if unknown
-     * @return id of the message; empty if it is none of a run
+     * Records a delivery.
+     *
+     * @param askedNanos when the consumer sent its receive request, or 0 if unknown
+     * @return the message ID, or empty if the body is corrupt
      */
     OptionalLong got(Group group, byte[] body, long askedNanos) {
         OptionalLong id = Body.id(body);
@@ -48,7 +50,7 @@ final class Receiving {
             facts.add(Fact.delivered(group, id.getAsLong(), askedNanos, System.nanoTime(), System.currentTimeMillis())
                     .by(client));
             if (group.topic().isInOrder()) {
-                // A push consumer keeps a message for as long as it lives.
+                // Only push consumers process slowly, because they keep a message for as long as they are alive.
                 work(group != Group.OFFICIAL_SIMPLE);
             }
         } else {
@@ -57,7 +59,7 @@ final class Receiving {
         return id;
     }
 
-    /** Another message of its message group, or another copy of it, would be seen beside it. */
+    /** Simulates processing time, so that a concurrent delivery in the same message group shows up as an overlap. */
     private void work(boolean mayBeLong) {
         Random random = ThreadLocalRandom.current();
         if (mayBeLong && random.nextInt(LONG_OF) == 0 && longOnes.tryAcquire()) {
@@ -68,12 +70,12 @@ final class Receiving {
         }
     }
 
-    /** The listener of a push consumer has done its work. */
+    /** Records that a consumer is about to acknowledge a message. */
     void done(Group group, long id) {
         facts.add(Fact.acknowledging(group, id, System.nanoTime()).by(client));
     }
 
-    /** It has failed, and says so. */
+    /** Records that a consumer is about to nack a message. */
     void failed(Group group, long id) {
         facts.add(Fact.failed(group, id, System.nanoTime()).by(client));
     }

@@ -19,13 +19,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
-/** Sends messages of all sorts at a steady rate, and writes down how each send ended. */
+/** Sends a mix of message kinds at a fixed rate and records the outcome of each send. */
 final class Sender implements AutoCloseable {
 
-    /** Message groups that get messages at the same time, so that some of each wait for their turn. */
+    /** The number of message groups in use at a time. It is small so that each group has messages queued. */
     private static final int GROUPS = 40;
 
-    /** If there are more, each has about so many messages before the next one has its time. */
+    /**
+     * The approximate number of messages per message group before the sender moves on, if more groups are configured.
+     */
     private static final int MESSAGES_OF_GROUP = 6;
 
     private static final int DELAY_MILLIS_MAX = 5_000;
@@ -38,9 +40,11 @@ final class Sender implements AutoCloseable {
     private final Random random;
     private final List<Sort> mix;
     private final ScheduledExecutorService pace = Executors.newSingleThreadScheduledExecutor();
-    /** Message groups with a send under way: their next one waits, so that its place is certain. */
+    /**
+     * The message groups with a send in flight. They get no further message until it completes, so the order is known.
+     */
     private final Set<Integer> busy = ConcurrentHashMap.newKeySet();
-    /** Sends without an outcome, and one for this. */
+    /** Counts the sends in flight, plus one party for this object. */
     private final Phaser open = new Phaser(1);
 
     private final int messageGroups;
@@ -50,10 +54,10 @@ final class Sender implements AutoCloseable {
     private volatile boolean silent;
 
     /**
-     * @param producer number that no other one of the run has
-     * @param wanted sorts of messages, of which the client sends those that it can
-     * @param rate messages a second
-     * @param messageGroups how many there are
+     * @param producer the producer number, unique within the run
+     * @param wanted the message kinds to send, as far as the client supports them
+     * @param rate the number of messages per second
+     * @param messageGroups the total number of message groups
      */
     Sender(Sending sending, int producer, FactLog facts, Random random, Set<Sort> wanted, int rate, int messageGroups) {
         this.sending = sending;
@@ -66,7 +70,10 @@ final class Sender implements AutoCloseable {
                 pace.scheduleAtFixedRate(this::sendOrEnd, 0, TimeUnit.SECONDS.toNanos(1) / rate, TimeUnit.NANOSECONDS);
     }
 
-    /** Of a hundred, so many are of that sort; plain ones fill up. */
+    /**
+     * Returns a list in which each message kind appears according to its percentage. Plain messages make up the
+     * remainder.
+     */
     private static List<Sort> mix(Set<Sort> possible, Set<Sort> wanted) {
         if (wanted.size() == 1) {
             return List.copyOf(wanted);
@@ -199,7 +206,7 @@ final class Sender implements AutoCloseable {
         }
         var unused = (commits ? half.commit() : half.rollback()).whenComplete((nothing, failure) -> {
             long now = System.nanoTime();
-            // If the cluster did not hear of the end, it asks.
+            // Even if the commit or rollback failed, a transaction status check produces the same outcome.
             facts.add(commits ? Fact.stored(id, now) : Fact.never(id, now));
             open.arriveAndDeregister();
         });
@@ -222,12 +229,12 @@ final class Sender implements AutoCloseable {
         }
     }
 
-    /** Sends nothing until told otherwise. */
+    /** Pauses or resumes sending. */
     void silence(boolean on) {
         silent = on;
     }
 
-    /** Sends nothing more; returns when the outcome of all sends is known. */
+    /** Stops sending and waits until all sends have completed. */
     void settle() throws InterruptedException {
         pace.shutdown();
         if (!pace.awaitTermination(SETTLE_SECONDS, TimeUnit.SECONDS)) {

@@ -6,25 +6,25 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** What a producer of one client library or the other can do. */
+/** The producer operations that a chaos run needs, implemented once per client library. */
 interface Sending extends AutoCloseable {
 
     /**
-     * Where a message lies.
+     * The location of a stored message.
      *
-     * @param queue negative if the client is not told
+     * @param queue the run-wide queue number, or a negative number if the client does not report it
      */
     record Place(int queue, long offset) {
         static final Place UNKNOWN = new Place(-1, -1);
     }
 
-    /** A message that waits for its time. */
+    /** A delayed message that has been stored. */
     interface Waiting {
-        /** True if no consumer ever gets it. */
+        /** Recalls the message. The result is true if no consumer will ever receive it. */
         CompletableFuture<Boolean> recall();
     }
 
-    /** A message that waits for the end of its transaction. */
+    /** A half message whose transaction is still open. */
     interface Half {
         CompletableFuture<?> commit();
 
@@ -45,7 +45,7 @@ interface Sending extends AutoCloseable {
 
     CompletableFuture<List<Place>> together(List<byte[]> bodies);
 
-    /** Whether a failure of this client means that nothing was stored. */
+    /** Returns whether the failure guarantees that the message was not stored. */
     boolean nothingHappened(Throwable failure);
 
     @Override

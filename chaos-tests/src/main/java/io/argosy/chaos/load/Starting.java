@@ -3,13 +3,13 @@ package io.argosy.chaos.load;
 import io.argosy.chaos.Patience;
 import org.apache.rocketmq.client.apis.ClientException;
 
-/** The official client gives up at its start if an answer is late, as it is on a busy machine. */
+/** Retries the startup of a RocketMQ gRPC client, which fails if a response is slow, as on a busy machine. */
 public final class Starting {
 
     private static final int TRIES = 20;
     private static final long REST_MILLIS = 500;
 
-    /** @see Starting */
+    /** An action that creates and starts a client. */
     public interface Start<T> {
         T run() throws ClientException;
     }

@@ -16,17 +16,17 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** A consumer that dies of one message, or never gets done with it. It ends at once when its input does. */
+/** A consumer process that crashes or hangs on one particular message. It exits when its standard input is closed. */
 @Command(name = "stuck")
 public final class StuckMain implements Callable<Integer> {
 
-    /** How it receives. */
+    /** The type of consumer to run. */
     public enum Way {
-        /** Our push consumer. */
+        /** The Argosy push consumer. */
         PUSH,
-        /** Our simple consumer, which gets several messages of a message group at once. */
+        /** The Argosy simple consumer, which receives several messages of a message group at once. */
         SIMPLE,
-        /** The official push consumer. */
+        /** The push consumer of the RocketMQ gRPC client. */
         OFFICIAL
     }
 
@@ -74,7 +74,7 @@ public final class StuckMain implements Callable<Integer> {
             }
         }
         while (System.in.read() >= 0) {
-            // Nothing is ever said to it.
+            // This process takes no commands and only waits for the end of its input.
         }
         return 0;
     }
@@ -96,7 +96,7 @@ public final class StuckMain implements Callable<Integer> {
                         }
                     }
                 } catch (ArgosyException e) {
-                    // What was not acknowledged comes again.
+                    // Unacknowledged messages will be redelivered.
                     Patience.pause(50);
                 }
             }

@@ -1,6 +1,6 @@
 /**
- * Client processes of a run: they send, receive and write down what they saw, until they are told to end, or are
- * killed.
+ * The client processes of a chaos run. They send and consume messages and record every event in a history file until
+ * they are stopped or killed.
  */
 @NullMarked
 package io.argosy.chaos.load;

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 
-/** Sends what a load begins with. */
+/** Sends the initial messages of a stress workload. */
 final class Filling {
 
     private static final byte[] SMALL = "x".repeat(100).getBytes(StandardCharsets.UTF_8);
@@ -26,16 +26,16 @@ final class Filling {
         return SMALL.clone();
     }
 
-    /** @throws IllegalStateException if one was not stored: then the load would be a smaller one */
+    /** @throws IllegalStateException if any send fails, because the workload would then be smaller than intended */
     static void send(Cluster cluster, int count, IntFunction<Message> messages) throws InterruptedException {
         try (ArgosyClient client = client(cluster);
                 Producer producer = client.producer().build()) {
-            // So many that batches fill, and few enough for the heap of this process.
+            // Allow enough sends in flight to fill batches, but few enough to fit in this process's heap.
             all(count, 100_000, i -> producer.sendAsync(messages.apply(i)));
         }
     }
 
-    /** Half messages whose transactions are never ended. */
+    /** Sends half messages and leaves their transactions open. */
     static void begin(Cluster cluster, int count, int atOnce, IntFunction<Message> messages)
             throws InterruptedException {
         try (ArgosyClient client = client(cluster);

@@ -1,6 +1,6 @@
 package io.argosy.chaos.loads;
 
-/** The loads by the names that the command knows. */
+/** The stress workloads, named as on the command line. */
 enum Heavy {
     redrive,
     orphans,

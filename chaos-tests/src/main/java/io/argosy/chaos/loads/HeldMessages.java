@@ -11,14 +11,14 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** Six consumer groups take 145,000 messages each and acknowledge none: 870,000 in all. */
+/** A workload in which six consumer groups each receive 145,000 messages and acknowledge none, 870,000 in total. */
 final class HeldMessages implements Load {
 
     private static final int MESSAGES = 145_000;
     private static final int GROUPS = 6;
     private static final Duration HELD = Duration.ofMinutes(30);
 
-    /** A group at its limit gets nothing more. */
+    /** The number of empty responses after which a consumer group is assumed to have reached its in-flight limit. */
     private static final int EMPTY_MAX = 3;
 
     @Override

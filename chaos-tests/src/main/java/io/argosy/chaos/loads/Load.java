@@ -2,14 +2,14 @@ package io.argosy.chaos.loads;
 
 import io.argosy.chaos.Cluster;
 
-/** One way to ask much of a cluster. */
+/** A workload that stresses a cluster in one specific way. */
 interface Load {
 
     /**
-     * Ends early if it is interrupted: a replica has ended, or time is over.
+     * Runs the workload. The thread is interrupted if a replica exits or the time limit expires.
      *
-     * @param cluster a new one
-     * @return what came of it, in a few words
+     * @param cluster a freshly started cluster
+     * @return a short summary of the result
      */
     String run(Cluster cluster) throws Exception;
 }

@@ -22,13 +22,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Puts heavy loads on clusters with small heaps, one after the other, and tells whether a replica ended or lost the
- * lead.
+ * Runs each stress workload on a cluster with small heaps, and reports whether a replica exited or the leader changed.
  */
 @Command(name = "loads", mixinStandardHelpOptions = true)
 public final class Loads implements Callable<Integer> {
 
-    /** A third of the usual heap, divided as the start script divides it. */
+    /** JVM options for a third of the default heap, with the same generation ratio as in the start script. */
     private static final String HEAP = "-Xms256m -Xmx256m -Xmn133m";
 
     private static final Duration LOOK = Duration.ofSeconds(1);
@@ -108,7 +107,7 @@ public final class Loads implements Callable<Integer> {
         return done && replicas.good();
     }
 
-    /** What came of the load; it is broken off when time is over, or when a replica has ended. */
+    /** Waits for the workload's result. Cancels the workload if the deadline passes or a replica exits. */
     private static String await(Future<String> load, Replicas replicas, long deadlineNanos)
             throws ExecutionException, InterruptedException, IOException {
         while (true) {

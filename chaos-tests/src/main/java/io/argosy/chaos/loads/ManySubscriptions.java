@@ -14,14 +14,14 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
- * 100,000 subscriptions with conditions that all differ, of clients that give a sign of life each second, at a
- * follower.
+ * A workload of 100,000 subscriptions with distinct SQL filters, whose clients send a heartbeat to a follower every
+ * second.
  */
 final class ManySubscriptions implements Load {
 
     private static final int SUBSCRIPTIONS = 100_000;
 
-    /** More are refused. */
+    /** The number of subscriptions per client. The broker rejects clients with too many. */
     private static final int OF_A_CLIENT = 4_000;
 
     private static final int REFUSED = 10_000;

@@ -9,8 +9,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * In one queue 100,000 messages of one message group wait for one that is held, and 100 of other groups come after
- * them.
+ * A workload in which one unacknowledged message blocks 100,000 messages of its message group, and 100 messages of
+ * other groups follow in the same queue.
  */
 final class OneBusyGroup implements Load {
 

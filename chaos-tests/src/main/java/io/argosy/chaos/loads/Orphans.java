@@ -4,14 +4,14 @@ import io.argosy.chaos.Cluster;
 import io.argosy.client.Message;
 import java.util.concurrent.TimeUnit;
 
-/** 2,500 transactions with messages of 100 kB are open, and no producer is there that could be asked about them. */
+/** A workload of 2,500 open transactions with 100 kB messages, with no producer available for status checks. */
 final class Orphans implements Load {
 
     private static final int TRANSACTIONS = 2_500;
     private static final int BODY_BYTES = 100_000;
     private static final int AT_ONCE = 64;
 
-    /** The first questions come after 6 s, the next ones after half a minute each. */
+    /** The duration of the workload. Status checks start after 6 s and repeat every 30 s. */
     private static final long SECONDS = 75;
 
     @Override

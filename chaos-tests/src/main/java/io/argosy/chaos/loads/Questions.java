@@ -8,7 +8,7 @@ import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.Settings;
 import java.util.concurrent.TimeUnit;
 
-/** 50,000 transactions are open, and their producer talks to a follower. */
+/** A workload of 50,000 open transactions whose producer receives the status checks through a follower. */
 final class Questions implements Load {
 
     private static final int TRANSACTIONS = 50_000;

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** What a client says to one replica and to no other: its settings, and that it lives. */
+/** A minimal client session with a single replica, which sends only its settings and heartbeats. */
 final class RawSession implements AutoCloseable {
 
     private static final Metadata.Key<String> CLIENT_ID =
@@ -48,12 +48,12 @@ final class RawSession implements AutoCloseable {
         }
     }
 
-    /** To its settings. */
+    /** Waits for the broker's response to the settings. */
     TelemetryCommand answer() throws Exception {
         return answer.get(30, TimeUnit.SECONDS);
     }
 
-    /** About transactions, so far. */
+    /** Returns the number of transaction status checks received so far. */
     int questions() {
         return questions.get();
     }
@@ -67,7 +67,7 @@ final class RawSession implements AutoCloseable {
         channel.shutdownNow();
     }
 
-    /** A replica that ends is seen by others than this client. */
+    /** A stream observer that ignores errors, because {@link Replicas} detects a failed replica. */
     private record Answers<T>(java.util.function.Consumer<T> taker) implements StreamObserver<T> {
         @Override
         public void onNext(T message) {

@@ -10,8 +10,8 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Old messages are read one by one: 20,000 dead letters go back, and a consumer reads 5,000 queues with one message
- * each.
+ * A workload of scattered reads of old messages: it redrives 20,000 dead-letter messages, then consumes 5,000 queues
+ * with one message each.
  */
 final class Redrive implements Load {
 
@@ -43,7 +43,7 @@ final class Redrive implements Load {
 
     private static int receive(
             Cluster cluster, String group, String topic, int wanted, ConsumeResult result, AtomicInteger got) {
-        // Closes the consumer with it.
+        // Closing the client also closes the consumer.
         try (ArgosyClient client = Filling.client(cluster)) {
             PushConsumer unused = client.pushConsumer(group)
                     .subscribe(topic)

@@ -13,7 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Looks at the replicas once a second: which ended, who leads, and what memory they take. Confined to one thread. */
+/** Samples the replica processes for exits, leader changes and peak memory use. Not thread-safe. */
 final class Replicas {
 
     private static final int MIB = 1 << 20;
@@ -30,7 +30,7 @@ final class Replicas {
     private final long firstTerm;
     private long term;
 
-    /** The cluster runs. */
+    /** Takes the first sample. The cluster must be running. */
     Replicas(Cluster cluster) throws IOException {
         this.cluster = cluster;
         heapBytes = new long[cluster.nodes()];
@@ -55,7 +55,7 @@ final class Replicas {
         return sum(CPU, cluster.metrics(replica)) / 1e9;
     }
 
-    /** @return whether all of them run */
+    /** Takes a sample and returns whether all replicas are still running. */
     boolean look() throws IOException {
         for (int i = 0; i < processes.size(); i++) {
             OptionalLong resident = resident(processes.get(i));
@@ -71,7 +71,7 @@ final class Replicas {
         return ended.isEmpty();
     }
 
-    /** The most that a process ever had, in KiB; empty if it has ended. */
+    /** Returns the peak resident memory of a process in KiB, or empty if the process has exited. */
     private static OptionalLong resident(Path process) throws IOException {
         Path status = process.resolve("status");
         Matcher found = RESIDENT.matcher(Files.exists(status) ? Files.readString(status) : "");

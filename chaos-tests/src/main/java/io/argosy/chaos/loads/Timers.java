@@ -7,7 +7,7 @@ import io.argosy.proto.v1.ListTimersRequest;
 import io.argosy.proto.v1.ListTimersResponse;
 import java.time.Duration;
 
-/** Operators look for a key that none of 400,000 delayed messages has, at every replica in turn. */
+/** A workload that searches 400,000 delayed messages for a nonexistent key, through each replica in turn. */
 final class Timers implements Load {
 
     private static final int MESSAGES = 400_000;

@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Eight consumer groups with a backlog of 800,000 messages and two filters each, as during an update that changes one:
- * one consumer wants 1 in 10,000, the other everything, slowly.
+ * A workload of eight consumer groups with a backlog of 800,000 messages and two different filters each, as during a
+ * rolling update. One consumer selects 1 message in 10,000; the other slowly consumes all messages.
  */
 final class TwoFilters implements Load {
 

@@ -1,4 +1,7 @@
-/** Ten times more than usual, on small heaps: each load once brought a leader down. */
+/**
+ * Stress workloads at about ten times the normal scale, run by {@link Loads} against brokers with small heaps. Each is
+ * a regression test for a way to overload the leader.
+ */
 @NullMarked
 package io.argosy.chaos.loads;
 

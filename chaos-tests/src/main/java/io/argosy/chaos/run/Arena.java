@@ -16,10 +16,10 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 
-/** What strikes work on. */
+/** Gives a fault access to the cluster, its network proxies, the client processes and the history. */
 final class Arena {
 
-    /** Shorter, a fault need not cost the leader its place. */
+    /** The minimum duration of a fault. A shorter fault might not cause a leader change. */
     private static final int LASTS_MILLIS = 4_000;
 
     private static final Duration ELECTION = Duration.ofSeconds(10);
@@ -35,8 +35,8 @@ final class Arena {
     private int newest;
 
     /**
-     * @param random decides whom strikes hit, and for how long
-     * @param groups that receive
+     * @param random chooses the targets and durations of faults
+     * @param groups the consumer groups that take part in the run
      */
     Arena(
             Cluster cluster,
@@ -65,7 +65,7 @@ final class Arena {
         return links;
     }
 
-    /** One of this process. */
+    /** Returns an Argosy client that runs in this process. */
     ArgosyClient client() {
         return client;
     }
@@ -82,18 +82,18 @@ final class Arena {
         return random;
     }
 
-    /** Whether a consumer of its group has begun to work on a message that a strike has sent. */
+    /** Returns whether the message has been delivered to the {@link Group#STUCK} consumer group. */
     boolean came(long id) {
         observer.catchUp();
         return observer.history().came(Group.STUCK, id);
     }
 
-    /** Consumer groups that receive. */
+    /** Returns the consumer groups that take part in the run. */
     Set<Group> groups() {
         return groups;
     }
 
-    /** Replicas of the group. */
+    /** Returns the IDs of the current members of the Raft group. */
     List<Integer> members() {
         return List.copyOf(members);
     }
@@ -107,7 +107,7 @@ final class Arena {
         return found[0].orElseThrow();
     }
 
-    /** Empty if no replica that answers leads at the moment. */
+    /** Returns the current leader, or empty if no responsive replica is the leader. */
     OptionalInt findLeader() {
         return members.stream()
                 .mapToInt(Integer::intValue)
@@ -115,7 +115,7 @@ final class Arena {
                 .findFirst();
     }
 
-    /** The others, in any order. */
+    /** Returns all replicas except the given one, in random order. */
     List<Integer> followers(int leader) {
         List<Integer> others = new ArrayList<>(members);
         others.remove((Integer) leader);
@@ -127,7 +127,7 @@ final class Arena {
         return followers(leader()).get(0);
     }
 
-    /** A number for a new replica, with links to all others. */
+    /** Allocates an ID for a new replica and creates its proxies. */
     int newReplica() {
         newest++;
         links.add(newest);
@@ -147,12 +147,12 @@ final class Arena {
         return Trouble.of(cluster.folder(), replica);
     }
 
-    /** Lets a fault go on, for long enough to depose a leader. */
+    /** Sleeps while a fault is active, long enough for a leader change. */
     void last() {
         Patience.pause(LASTS_MILLIS + random.nextInt(3_000));
     }
 
-    /** Another replica must have taken the leader's place; a busy machine needs a while for that. */
+    /** Waits for another replica to become the leader, and throws {@link NoEffect} if none does. */
     void requireDeposed(int leader) {
         if (!Patience.comes(
                 ELECTION, () -> members.stream().anyMatch(replica -> replica != leader && cluster.leads(replica)))) {

@@ -33,31 +33,37 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * One run: clients begin, the cluster is struck again and again, all that is due arrives, and the history is judged.
+ * Executes one chaos run: starts the clients, injects faults repeatedly, waits for outstanding deliveries, and checks
+ * the history.
  */
 final class Campaign {
 
-    /** For the last deliveries: failed attempts wait for some seconds, and queues of dead clients too. */
+    /**
+     * The timeout for the final deliveries. Retries and the reassignment of dead clients' queues take several seconds.
+     */
     private static final Duration DELIVERY = Duration.ofMinutes(3);
 
-    /** Until all clients have started, on a busy machine. */
+    /** The timeout for all clients to start, sized for a busy machine. */
     private static final Duration START = Duration.ofMinutes(5);
 
-    /** So many seconds of messages are always on their way: some are delayed, and some follow one that failed. */
+    /**
+     * The normal consumer lag, in seconds of traffic. Some messages are delayed, and some are queued behind a failed
+     * message.
+     */
     private static final long ON_THEIR_WAY_SECONDS = 8;
 
-    /** Between a decision of a leader and the client that hears of it, on a busy machine. */
+    /** The maximum time for a leader's response to reach a client on a busy machine. */
     static final long ON_ITS_WAY_NANOS = Duration.ofSeconds(2).toNanos();
 
-    /** Where something will be missing anyway. */
+    /** The delivery timeout for runs in which messages are expected to be missing. */
     private static final Duration SHORT_DELIVERY = Duration.ofSeconds(20);
 
     /**
-     * @param seconds how long it strikes; each fault at least once
-     * @param rate messages per second
-     * @param seed decides which fault comes when, and whom it hits
-     * @param patient waits for the last deliveries as long as they may take
-     * @param home the checkout, or an unpacked archive
+     * @param seconds how long to inject faults; each fault is injected at least once regardless
+     * @param rate the number of messages per second
+     * @param seed determines the order and targets of the faults
+     * @param patient whether to use the full timeout for the final deliveries
+     * @param home the source checkout or an unpacked distribution
      */
     record Orders(Scenario scenario, int seconds, int rate, long seed, boolean patient, Path home) {}
 
@@ -69,14 +75,14 @@ final class Campaign {
     private final Scenario scenario;
     private final PrintStream out;
     private final List<Struck> struck = new ArrayList<>();
-    /** The founders, until a fault may change them. */
+    /** Supplies the current replica IDs, which faults can change. */
     private volatile Supplier<List<Integer>> members;
-    /** What the history does not tell. */
+    /** A failure detected outside the history check. */
     private Optional<String> wrong = Optional.empty();
 
     /**
-     * @param cluster runs
-     * @param earlier the same with brokers of an earlier release
+     * @param cluster the running cluster
+     * @param earlier a handle to the same cluster that starts brokers of an earlier release
      */
     Campaign(
             Cluster cluster,
@@ -95,8 +101,8 @@ final class Campaign {
         this.members = () -> IntStream.rangeClosed(1, cluster.nodes()).boxed().toList();
     }
 
-    /** Stops the cluster at the end. */
-    @SuppressWarnings("try") // Elections are watched until the end.
+    /** Executes the run, stops the cluster and returns the result. */
+    @SuppressWarnings("try") // The election monitor runs in the background until it is closed.
     Outcome run() {
         createTopics();
         Set<Group> groups = EnumSet.copyOf(scenario.groups());
@@ -139,7 +145,7 @@ final class Campaign {
                 awaitDeliveries(groups, reading);
                 clients.requireAlive();
             }
-            // No consumer is left: whatever was delivered must be there.
+            // All consumers have stopped, so the history now contains every delivery.
             observer.catchUp();
             reading.on();
             reading.letters();
@@ -171,7 +177,10 @@ final class Campaign {
                 work.official());
     }
 
-    /** Equal logs are not all: each replica has an index of its own, and clients see it once that replica leads. */
+    /**
+     * Makes each replica the leader in turn and compares the queue contents it serves. Equal logs are not enough,
+     * because each replica builds its own queue index.
+     */
     private Optional<String> difference(Reading reading) {
         int first = members.get().stream().filter(cluster::leads).findFirst().orElse(0);
         Map<QueueRef, Served> served = reading.served(cluster.endpoints());
@@ -187,7 +196,7 @@ final class Campaign {
                 for (Map.Entry<QueueRef, Served> queue :
                         reading.served(cluster.endpoints()).entrySet()) {
                     Served before = served.get(queue.getKey());
-                    // Replicas trim for themselves.
+                    // Each replica trims independently, so compare only queues that start at the same offset.
                     if (before != null
                             && before.begin() == queue.getValue().begin()
                             && !before.equals(queue.getValue())) {
@@ -200,7 +209,7 @@ final class Campaign {
         return Optional.empty();
     }
 
-    /** The first connection of a process takes seconds on a busy machine. */
+    /** Waits until the clients are sending. A process's first connection takes seconds on a busy machine. */
     private void awaitBegin(ArgosyClient client, Clients clients, Set<Group> groups) {
         long beganNanos = System.nanoTime();
         if (!Patience.comes(START, () -> knows(client, RunTopic.MAIN))
@@ -210,11 +219,11 @@ final class Campaign {
                 })) {
             throw new IllegalStateException("the clients did not begin to send");
         }
-        // Consumers that stay behind break no promise.
+        // Ignore a timeout here: consumer lag violates no guarantee.
         boolean unused = Patience.comes(SHORT_DELIVERY, () -> awaited(groups) < ON_THEIR_WAY_SECONDS * orders.rate);
     }
 
-    /** Each replica shall hold all that was committed; returns how far that is. */
+    /** Waits until all replicas reach the highest commit index, and returns that index. */
     private long awaitCommitted() {
         long committed =
                 members.get().stream().mapToLong(cluster::committed).max().orElse(0);
@@ -257,19 +266,19 @@ final class Campaign {
                 != null;
     }
 
-    /** What does not come in that time the verdict names. */
+    /** Waits for the outstanding deliveries. The final check reports those still missing after the timeout. */
     private void awaitDeliveries(Set<Group> groups, Reading reading) {
         Duration limit = orders.patient ? DELIVERY : SHORT_DELIVERY;
         History history = observer.history();
         boolean unused = allComeInTheEnd(groups, limit);
         if (scenario.sorts().contains(Sort.HALF)) {
-            // The cluster asks about those whose producer died.
+            // Status checks resolve the transactions of producers that were killed.
             boolean over = Patience.comes(limit, () -> openTransactions() == 0);
             if (!over && orders.patient) {
                 wrong = Optional.of("UNDECIDED transactions are left");
             }
         }
-        // What lies in the log must come as well, whatever its producer was told.
+        // Every message in the log must be delivered too, whatever outcome its producer saw.
         reading.on();
         unused = allComeInTheEnd(groups, limit)
                 && Patience.comes(
@@ -278,7 +287,9 @@ final class Campaign {
                                 && (!groups.contains(Group.PROCESSING) || reading.countResults() >= history.failing()));
     }
 
-    /** Consumers may have fallen far behind: they have that time for each tenth of what is left. */
+    /**
+     * Waits until no delivery is outstanding. Gives up if the backlog does not shrink by a tenth within {@code limit}.
+     */
     private boolean allComeInTheEnd(Set<Group> groups, Duration limit) {
         long left = awaited(groups);
         while (left > 0) {

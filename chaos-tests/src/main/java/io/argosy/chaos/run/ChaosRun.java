@@ -24,13 +24,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Strikes a cluster of real processes again and again while clients send and receive, keeps what they saw, and says
- * whether any promise was broken. The seed decides what happens, and when.
+ * The chaos test command. It injects faults into a cluster of real processes while clients send and consume, and
+ * reports whether any guarantee was violated. The seed determines the faults and their timing.
  */
 @Command(name = "chaos", mixinStandardHelpOptions = true)
 public final class ChaosRun implements Callable<Integer> {
 
-    /** Of each it knows some 200 bytes. */
+    /** The maximum number of messages in a run. The history needs about 200 bytes of memory per message. */
     private static final long MESSAGES_MAX = 4_000_000;
 
     private final PrintStream out;
@@ -56,7 +56,7 @@ public final class ChaosRun implements Callable<Integer> {
     @Option(names = "--first-release", description = "JAR file with the broker of the first release")
     private Optional<Path> firstRelease = Optional.empty();
 
-    /** @param out for what happens, and the verdict */
+    /** @param out the stream for progress and the final result */
     public ChaosRun(PrintStream out) {
         this.out = out;
     }
@@ -120,7 +120,7 @@ public final class ChaosRun implements Callable<Integer> {
             out.printf(Locale.ROOT, "%s, %s%nseed %d, %d messages/s, ", scenario, scenario.title(), seed, rate);
             out.println(seconds == 0 ? "each fault once" : seconds + " s");
             (scenario == Scenario.S9 ? earlier.orElse(cluster) : cluster).start();
-            // What will be missing anyway is not waited for.
+            // With a planted bug, messages are expected to be missing, so use the short delivery timeout.
             Campaign.Orders orders = new Campaign.Orders(scenario, seconds, rate, seed, planted.isEmpty(), own.home());
             Outcome outcome = new Campaign(cluster, earlier, links, observer, orders, out).run();
             report(outcome, observer, folder);

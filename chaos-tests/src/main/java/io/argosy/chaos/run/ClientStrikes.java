@@ -3,7 +3,7 @@ package io.argosy.chaos.run;
 import io.argosy.chaos.Patience;
 import io.argosy.chaos.run.Strike.Kind;
 
-/** What happens to clients. */
+/** Faults that kill or suspend client processes. */
 final class ClientStrikes {
 
     static final Strike KILL_CLIENT = new Strike(
@@ -19,7 +19,10 @@ final class ClientStrikes {
         }
     });
 
-    /** Longer than transactions wait before the cluster asks, and than queues wait for their reader. */
+    /**
+     * Suspends a client for longer than both the first transaction status check and the reassignment of its queues
+     * take.
+     */
     static final Strike ZOMBIE =
             new Strike("a client stands still for 16 s, and the leader dies meanwhile", Kind.CLIENT, arena -> {
                 int client = any(arena);

@@ -26,23 +26,23 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
-/** The client processes of a run. Each that is killed is followed by another one, with a new number. */
+/** Starts and controls the client processes of a run. A killed process is replaced by one with a new number. */
 final class Clients implements AutoCloseable {
 
-    /** Producers that this process has itself come first. */
+    /** The first client number. Lower numbers are reserved for producers in this process. */
     static final int FIRST = 1;
 
     private static final long END_SECONDS = 60;
 
     /**
-     * What the clients do.
+     * The configuration of the client processes.
      *
-     * @param rate messages a second, of all together
-     * @param own processes with our client
-     * @param official whether there is one with the official client too
-     * @param node scripts with the official client for Node.js, if one of those receives messages of message groups
-     * @param messageGroups of each producer
-     * @param patient whether consumers work very long on some messages of message groups
+     * @param rate the total number of messages per second
+     * @param own the number of processes that use the Argosy client
+     * @param official whether an additional process uses the RocketMQ gRPC client
+     * @param node the Node.js client scripts, if a Node.js process consumes FIFO messages
+     * @param messageGroups the number of message groups per producer
+     * @param patient whether consumers process some FIFO messages very slowly
      */
     record Work(
             String endpoints,
@@ -87,7 +87,7 @@ final class Clients implements AutoCloseable {
     private final List<Client> clients = new ArrayList<>();
     private int next = FIRST;
 
-    /** @param folder for what they write down */
+    /** @param folder the directory for the clients' history and log files */
     Clients(Path folder, Work work, Observer observer) {
         this.folder = folder;
         this.work = work;
@@ -96,7 +96,8 @@ final class Clients implements AutoCloseable {
         Set<Group> groups = EnumSet.copyOf(work.groups);
         for (int i = 0; i < work.own; i++) {
             add(Library.ARGOSY, work.rate / shares, groups);
-            // One client seeks: two readers under one name would only confuse the reader of a report.
+            // Only the first client seeks. Two seeking consumers with the same group name would make the report
+            // confusing.
             groups = EnumSet.copyOf(groups);
             groups.remove(Group.SEEKING);
         }
@@ -114,12 +115,12 @@ final class Clients implements AutoCloseable {
         clients.add(new Client(starts, newNumber()));
     }
 
-    /** For a process that sends or receives. */
+    /** Allocates a number for a new producer or consumer process. */
     int newNumber() {
         return next++;
     }
 
-    /** For the facts of a process, and what it prints. */
+    /** Returns the path of a client's history or log file. */
     Path file(int number, String ending) {
         return folder.resolve("client-" + number + ending);
     }
@@ -149,7 +150,9 @@ final class Clients implements AutoCloseable {
         return start(LoadMain.class, library, number, options);
     }
 
-    /** Returns once it writes facts, and they are followed. */
+    /**
+     * Starts a client process, waits until it has created its history file, and registers that file with the observer.
+     */
     Process start(Class<?> main, Library library, int number, List<String> options) {
         Path facts = file(number, ".facts");
         List<String> command = new ArrayList<>(List.of(
@@ -188,7 +191,7 @@ final class Clients implements AutoCloseable {
                 number);
     }
 
-    @SuppressWarnings("EnumOrdinal") // Numbers live no longer than a run.
+    @SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
     private static String ofGroup(String way, Group group) {
         return String.format(
                 Locale.ROOT, "\"%s\": {\"title\": \"%s\", \"number\": %d}", way, group.title(), group.ordinal());
@@ -223,7 +226,7 @@ final class Clients implements AutoCloseable {
         return clients.size();
     }
 
-    /** All must live: what ends by itself has found something that no fault explains. */
+    /** Throws if a client has exited on its own, which indicates an error that no injected fault explains. */
     void requireAlive() {
         for (Client client : clients) {
             if (!client.process.isAlive()) {
@@ -233,7 +236,7 @@ final class Clients implements AutoCloseable {
         }
     }
 
-    /** SIGKILL; another one takes its place. */
+    /** Kills a client with SIGKILL and starts a replacement. */
     void kill(int index) {
         Client client = clients.get(index);
         client.process.destroyForcibly();
@@ -272,18 +275,18 @@ final class Clients implements AutoCloseable {
         }
     }
 
-    /** No client sends, or all do again. */
+    /** Pauses or resumes sending in all clients. */
     void silence(boolean on) {
         clients.forEach(client -> client.words.println(on ? "silence" : "speak"));
     }
 
-    /** No client sends any more; returns when the outcome of all sends is known. */
+    /** Stops sending in all clients and waits until all sends have completed. */
     void settle() {
         clients.forEach(client -> client.words.println("settle"));
         for (Client client : clients) {
             BufferedReader answers =
                     new BufferedReader(new InputStreamReader(client.process.getInputStream(), StandardCharsets.UTF_8));
-            // Libraries may have printed something before.
+            // Skip any output from the client libraries.
             if (answers.lines().noneMatch("settled"::equals)) {
                 throw new IllegalStateException(
                         "a client ended before its sends had an outcome; see its log in " + folder);
@@ -291,7 +294,7 @@ final class Clients implements AutoCloseable {
         }
     }
 
-    /** They end with their input. */
+    /** Stops the clients by closing their standard input. */
     @Override
     public void close() {
         observer.history().consumersLeave(System.nanoTime());

@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Tells the history of each new leader, also of those that no fault of the run explains: on a busy machine there are
- * some.
+ * Records every leader election in the history, including those caused by machine load rather than by an injected
+ * fault.
  */
 final class Elections implements AutoCloseable {
 

@@ -6,15 +6,15 @@ import io.argosy.chaos.Patience;
 import io.argosy.chaos.run.Strike.Kind;
 import java.util.stream.Stream;
 
-/** What happens to the group of replicas: who belongs to it, who leads, and which version each runs. */
+/** Faults that change the Raft group's membership, leader or broker versions. */
 final class GroupStrikes {
 
     static final Strike TRANSFER = new Strike("leadership is handed over", Kind.TRANSFER, arena -> {
-        // On a busy machine the follower may have become the leader by itself meanwhile: then it is another one's turn.
+        // On a busy machine, the chosen follower may have been elected in the meantime. In that case, pick another.
         Patience.await("a follower takes over on demand", () -> {
             String to = Integer.toString(arena.follower());
             ScriptResult result = arena.cluster().argosyResult("raft", "transfer", "--timeout", "60s", "--to", to);
-            // The second text is that of earlier releases.
+            // Earlier releases print the second message.
             if (result.exitCode() != 0
                     && !result.output().contains("is already the leader")
                     && !result.output().contains("leads already")) {
@@ -79,7 +79,7 @@ final class GroupStrikes {
         arena.joined(added);
     }
 
-    /** One replica after another is restarted as another release. */
+    /** Returns a rolling restart into another release, followers first. */
     static Strike exchange(String name, Cluster startsThem) {
         return new Strike(name, Kind.VERSION, arena -> {
             int leader = arena.leader();
@@ -91,7 +91,7 @@ final class GroupStrikes {
         });
     }
 
-    /** The leader dies while the group is of two releases. */
+    /** Returns a fault that kills the leader while the replicas run two different releases. */
     static Strike killAmongOthers(Cluster startsIt) {
         return new Strike("one replica becomes the other release, then the leader is killed", Kind.VERSION, arena -> {
             int follower = arena.follower();

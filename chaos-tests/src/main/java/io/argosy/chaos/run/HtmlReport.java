@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
-/** One page that needs nothing else: verdict, timeline, gaps, faults and anomalies. */
+/** Writes a run's result, timeline, write gaps, faults and anomalies as a self-contained HTML page. */
 final class HtmlReport {
 
     private static final int WIDTH = 1200;
@@ -120,7 +120,7 @@ final class HtmlReport {
         double at(Library library, int second);
     }
 
-    /** One line for each client, over the times at which faults went on. */
+    /** Draws a chart with one line per client library, and shades the periods in which faults were active. */
     private void chart(String title, Reading reading, boolean logarithmic) {
         int seconds = Math.max(1, timeline.seconds());
         ToDoubleFunction<Double> scale = value -> logarithmic ? Math.log10(Math.max(1, value)) : value;

@@ -13,16 +13,16 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What happens to the disk or the clock under a broker. */
+/** Faults of a broker's disk or clock. */
 final class MachineStrikes {
 
     private static final long SLOW_MILLIS = 50;
     private static final long HOUR_MILLIS = 3_600_000;
 
-    /** For half a minute a clock that jumps changes nothing, whatever the replicas know of each other. */
+    /** The duration of a clock fault. It must exceed the 30 s during which replicas ignore a clock jump. */
     private static final long WRONG_MILLIS = 35_000;
 
-    /** After the header of a file of the log, and within its first entries. */
+    /** The file position to corrupt, which is after the segment header and within the first entries. */
     private static final long FIRST_ENTRIES = 20_000;
 
     static final Strike HANG_DISK = new Strike("no fsync returns on the leader", Kind.DISK, arena -> {
@@ -46,7 +46,7 @@ final class MachineStrikes {
             Kind.DISK,
             arena -> breakDisk(arena, arena.leader(), Trouble.Kind.READ_ONLY));
 
-    /** It hands its place to one with room, and does not stop. */
+    /** Fills the leader's disk. The leader must transfer leadership to a replica with free space and keep running. */
     static final Strike FULL_DISK = new Strike("the leader's disk is full", Kind.DISK, arena -> {
         int leader = arena.leader();
         suffer(
@@ -62,7 +62,7 @@ final class MachineStrikes {
     static final Strike CLOCK_AHEAD =
             new Strike("the leader's clock is an hour ahead", Kind.CLOCK, arena -> shiftClock(arena, HOUR_MILLIS));
 
-    /** Either of the two that are left may lead. */
+    /** Shifts a follower's clock and kills the leader. Either of the two remaining replicas may be elected. */
     static final Strike CLOCK_OF_FOLLOWER =
             new Strike("a follower's clock is a day ahead, and the leader dies", Kind.CLOCK, arena -> {
                 int leader = arena.leader();
@@ -116,7 +116,7 @@ final class MachineStrikes {
         }
     }
 
-    /** A replica whose disk fails must stop by itself. */
+    /** Injects a disk failure, waits for the replica to stop itself, and restarts it. */
     private static void breakDisk(Arena arena, int replica, Trouble.Kind kind) {
         Trouble trouble = arena.trouble(replica);
         trouble.begin(kind);
@@ -168,7 +168,7 @@ final class MachineStrikes {
                 .argosyResult("raft", "scrub", "--replica", Integer.toString(replica), "--rate", "1000", "-o", "json")
                 .output();
         try {
-            // Progress stands before it, for people.
+            // Skip the progress text that precedes the JSON.
             return new ObjectMapper()
                     .readTree(printed.substring(printed.indexOf('{')))
                     .get("replicas")

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** What happens to connections. */
+/** Network faults: partitions, connection resets, latency and bandwidth limits. */
 final class NetworkStrikes {
 
     private static final long FAR_MILLIS = 50;
@@ -41,7 +41,7 @@ final class NetworkStrikes {
         List<Integer> followers = arena.followers(arena.leader());
         int one = followers.get(0);
         int other = followers.get(1);
-        // They say little to each other: that nothing was held is no sign.
+        // Followers rarely talk to each other, so do not require that any bytes were blocked.
         List<Way> ways = Stream.concat(
                         arena.links().between(one, other).stream(), arena.links().between(other, one).stream())
                 .toList();

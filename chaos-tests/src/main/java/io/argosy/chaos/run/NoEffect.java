@@ -1,6 +1,6 @@
 package io.argosy.chaos.run;
 
-/** A fault struck nothing. It proves nothing then, and the run fails. */
+/** Thrown when an injected fault had no effect. Such a fault tests nothing, so the run fails. */
 final class NoEffect extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -16,12 +16,12 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Reads what all clients write down, while they do so. */
+/** Tails the history files of all clients and feeds their events to the history checker. */
 final class Observer implements AutoCloseable {
 
     private static final long LOOK_MILLIS = 20;
 
-    /** Whose client library sends. */
+    /** The client library that a process uses. */
     enum Library {
         ARGOSY,
         OFFICIAL
@@ -44,7 +44,7 @@ final class Observer implements AutoCloseable {
         var unused = looking.scheduleWithFixedDelay(this::look, 0, LOOK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** @param file of a {@link io.argosy.chaos.history.FactLog} */
+    /** @param file a history file written by a {@link io.argosy.chaos.history.FactLog} */
     synchronized void follow(Path file, Library library) {
         sources.add(new Source(file, new FactReader(file), library));
     }
@@ -64,7 +64,7 @@ final class Observer implements AutoCloseable {
         }
     }
 
-    /** Returns after all that was written before the call was read. */
+    /** Reads all events that were written before this call. */
     synchronized void catchUp() {
         if (failure.isPresent()) {
             throw new IllegalStateException("the history cannot be followed", failure.get());
@@ -95,12 +95,15 @@ final class Observer implements AutoCloseable {
         return Optional.ofNullable(acks.get(library)).orElseThrow();
     }
 
-    /** When the send began that is the last one of all that were acknowledged, in milliseconds since the run did. */
+    /** Returns the latest start time of any acknowledged send, in milliseconds since the start of the run. */
     synchronized long newestSendAcknowledged() {
         return newestSendAcknowledged;
     }
 
-    /** Whether each kind of client that is there got so many acknowledgements since that time. */
+    /**
+     * Returns whether each client library in use has received more than {@code count} acknowledgements since the given
+     * time.
+     */
     synchronized boolean goesOnSince(long fromNanos, int count) {
         return sources.stream()
                 .map(Source::library)

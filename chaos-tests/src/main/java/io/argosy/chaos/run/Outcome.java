@@ -11,12 +11,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * How a run went.
+ * The result of a chaos run.
  *
- * @param seconds from the first message to the last
- * @param logsEqual whether all replicas hold the same log
- * @param brokenOff why it could not go on; empty if it could
- * @param official whether the official client took part
+ * @param seconds the duration of the run
+ * @param logsEqual whether all replicas have the same log
+ * @param brokenOff the reason why the run was aborted, or empty if it completed
+ * @param official whether the RocketMQ gRPC client took part
  */
 record Outcome(
         Scenario scenario,
@@ -30,7 +30,7 @@ record Outcome(
         Optional<String> brokenOff,
         boolean official) {
 
-    /** Of one fault through one client. */
+    /** The write gap statistics for one fault and one client library, in milliseconds. */
     record Gaps(int count, long p50, long p99, long max) {}
 
     boolean isGood() {
@@ -50,7 +50,7 @@ record Outcome(
         return faults;
     }
 
-    /** By the strike's name, in the order in which they came first. */
+    /** Returns the write gap statistics by fault name, in order of first occurrence. */
     Map<String, Map<Library, Gaps>> gaps() {
         Map<String, Map<Library, List<Long>>> all = new LinkedHashMap<>();
         for (Struck done : struck) {

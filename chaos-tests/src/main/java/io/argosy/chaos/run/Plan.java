@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** Which strike comes when: each once before any comes again, in an order that the seed decides. */
+/** Chooses the order of faults from the seed. Every fault is injected once before any is repeated. */
 final class Plan {
 
     private static final int REST_MILLIS = 500;
@@ -15,14 +15,14 @@ final class Plan {
     private final Random random;
     private final List<Strike> left = new ArrayList<>();
 
-    /** @param mixed in any order, not in that of the list */
+    /** @param mixed whether to use a random order instead of the list order */
     Plan(List<Strike> possible, long seed, boolean mixed) {
         this.mixed = mixed;
         this.possible = List.copyOf(possible);
         this.random = new Random(seed);
     }
 
-    /** How many different ones there are. */
+    /** Returns the number of faults in one round. */
     int size() {
         return possible.size();
     }
@@ -34,7 +34,7 @@ final class Plan {
         return left.remove(mixed ? random.nextInt(left.size()) : 0);
     }
 
-    /** Until the next one, so that clients make progress in between. */
+    /** Returns a random pause before the next fault, during which the clients can make progress. */
     long restMillis() {
         return (long) REST_MILLIS + random.nextInt(REST_MORE_MILLIS);
     }

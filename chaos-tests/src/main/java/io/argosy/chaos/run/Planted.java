@@ -12,15 +12,15 @@ import javax.tools.JavaCompiler;
 import javax.tools.ToolProvider;
 
 /**
- * A fault in one place of the broker, which a run must find.
+ * A deliberate bug in the broker's source code, used to verify that a chaos run detects it.
  *
- * @param sign the anomaly by which it is found; empty if the replicas' logs show it
- * @param file source, below the checkout
+ * @param sign the anomaly that reveals the bug, or empty if the log comparison reveals it
+ * @param file the source file, relative to the checkout
  */
 record Planted(
         String name, Scenario scenario, Optional<Anomaly> sign, String what, String file, String from, String to) {
 
-    /** Reads the format that the list's head explains. */
+    /** Parses {@code faults.txt}, whose header describes the format. */
     static List<Planted> all(Path home) throws IOException {
         List<Planted> all = new ArrayList<>();
         Optional<String[]> head = Optional.empty();
@@ -65,7 +65,7 @@ record Planted(
         return all(home).stream().filter(each -> each.name.equals(name)).findFirst();
     }
 
-    /** Of all of them, for people. */
+    /** Returns the names of all planted bugs, separated by commas. */
     static String names(Path home) throws IOException {
         return String.join(", ", all(home).stream().map(Planted::name).toList());
     }
@@ -74,7 +74,7 @@ record Planted(
         return lines.isEmpty() ? "" : lines.substring(0, lines.length() - 1);
     }
 
-    /** The source with the fault in it. */
+    /** Returns the source text with the bug applied. */
     String source(Path home) throws IOException {
         String text = Files.readString(home.resolve(file));
         int at = text.indexOf(from);
@@ -85,11 +85,11 @@ record Planted(
         return text.substring(0, at) + to + text.substring(at + from.length());
     }
 
-    /** Compiles it; returns the folder that brokers must look into first. */
+    /** Compiles the modified source and returns the directory to put first on the brokers' class path. */
     Path compile(Path home, Path folder) throws IOException {
         Path classes = Files.createDirectories(folder.resolve("planted"));
         Path source = classes.resolve(Path.of(file).getFileName());
-        // What only checks need is not among the libraries.
+        // Remove the nullness annotations, whose library is not on the runtime class path.
         String text = source(home)
                 .replace("import org.jspecify.annotations.Nullable;", "")
                 .replace("@Nullable ", "");

@@ -4,7 +4,7 @@ import io.argosy.chaos.Patience;
 import io.argosy.chaos.run.Strike.Kind;
 import java.util.List;
 
-/** What happens to processes of brokers. On a disk that forgets, a kill is a loss of power. */
+/** Faults that kill or suspend broker processes. With {@code ForgetfulDisk}, a kill simulates a power failure. */
 final class ProcessStrikes {
 
     static final Strike KILL_LEADER = new Strike("kill -9 of the leader", Kind.KILL, arena -> {
@@ -57,7 +57,10 @@ final class ProcessStrikes {
         }
     });
 
-    /** One misses what the two others acknowledge; then it must learn all of it from the one that lost its power. */
+    /**
+     * Suspends one follower while the other two replicas commit entries. That follower must then get all those entries
+     * from the leader after the leader's power failure.
+     */
     static final Strike SPLIT_BRAIN = new Strike(
             "one stands still, the leader loses its power, and those two go on without the third",
             Kind.POWER,

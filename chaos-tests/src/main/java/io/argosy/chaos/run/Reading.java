@@ -18,12 +18,12 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 
-/** Reads what the cluster holds in the end, for the verdict. */
+/** Reads the contents of all queues at the end of a run and adds them to the history. */
 final class Reading implements AutoCloseable {
 
     private static final Duration POLL = Duration.ofSeconds(5);
 
-    /** Without a single message, though there must be more. */
+    /** How long a read may make no progress before the end of a queue. */
     private static final long STUCK_NANOS = Duration.ofMinutes(2).toNanos();
 
     private static final String LETTERS = "%DLQ%";
@@ -32,11 +32,12 @@ final class Reading implements AutoCloseable {
     private final History history;
     private final boolean trims;
     private final PullConsumer reader;
-    /** What comes next in each queue. */
+    /** The next offset to read in each queue. */
     private final Map<QueueRef, Long> positions = new HashMap<>();
 
     /**
-     * @param trims whether the oldest messages may be gone; else what is missing at the beginning of a queue is lost
+     * @param trims whether retention may have deleted messages; if false, messages missing from the start of a queue
+     *     count as lost
      */
     Reading(ArgosyClient client, History history, boolean trims) {
         this.client = client;
@@ -45,7 +46,7 @@ final class Reading implements AutoCloseable {
         this.reader = client.pullConsumer("chaos-checker").build();
     }
 
-    /** All queues of all topics that stay, from where the last call came to. */
+    /** Reads all queues of the permanent topics, continuing where the previous call stopped. */
     void on() {
         for (RunTopic topic : RunTopic.values()) {
             for (QueueRef queue : client.queues(topic.title())) {
@@ -60,13 +61,15 @@ final class Reading implements AutoCloseable {
         }
     }
 
-    /** What the present leader serves of a queue: other replicas must serve the same. */
+    /**
+     * The offset range and content hash of a queue as served by the current leader. All replicas must serve the same.
+     */
     record Served(long begin, long end, long hash) {}
 
-    /** All queues of all topics that stay, up to where {@link #on} came to. */
+    /** Hashes all queues of the permanent topics, up to the offsets that {@link #on} reached. */
     Map<QueueRef, Served> served(String endpoints) {
         Map<QueueRef, Served> served = new HashMap<>();
-        // A client that has read before would go on with the last leader for some seconds.
+        // Use a new client, because an existing one would keep reading from the previous leader for a few seconds.
         try (ArgosyClient fresh = ArgosyClient.builder().endpoints(endpoints).build();
                 PullConsumer own = fresh.pullConsumer("chaos-checker").build()) {
             positions.forEach((queue, end) -> {
@@ -83,7 +86,7 @@ final class Reading implements AutoCloseable {
         return served;
     }
 
-    /** For messages of that place. */
+    /** Returns a callback that records each message as found in the given queue. */
     static Consumer<ReceivedMessage> found(int place, History history) {
         return message -> {
             OptionalLong id = Body.id(message.body());
@@ -94,7 +97,7 @@ final class Reading implements AutoCloseable {
         };
     }
 
-    /** Returns the end, as it was at the beginning. */
+    /** Reads a queue at least to the end offset it had when the call started, and returns the offset reached. */
     static long toEnd(PullConsumer reader, QueueRef queue, long from, Consumer<ReceivedMessage> target) {
         long end = reader.endOffset(queue);
         long readNanos = System.nanoTime();
@@ -116,12 +119,12 @@ final class Reading implements AutoCloseable {
         }
     }
 
-    /** How many results there are of {@link Group#PROCESSING}. */
+    /** Returns the number of result messages that {@link Group#PROCESSING} has sent. */
     long countResults() {
         return queuesOf(Group.RESULTS).stream().mapToLong(reader::endOffset).sum();
     }
 
-    /** All of them; once. Returns false if the oldest ones are gone. */
+    /** Adds all result messages to the history. Call this only once. Returns false if retention has deleted some. */
     boolean results() {
         boolean whole = true;
         for (QueueRef queue : queuesOf(Group.RESULTS)) {
@@ -138,11 +141,11 @@ final class Reading implements AutoCloseable {
         return whole;
     }
 
-    /** None before the first message creates the topic. */
+    /** Returns the queues of a topic, or an empty list if the topic has not been created yet. */
     private List<QueueRef> queuesOf(String topic) {
         try {
             List<QueueRef> queues = client.queues(topic);
-            // A topic that the first message would create has a route, but no offsets.
+            // A topic that would be auto-created has a route but no offsets, so this call throws for it.
             long unused = reader.beginningOffset(queues.get(0));
             return queues;
         } catch (ArgosyException.Refused unknown) {
@@ -150,14 +153,14 @@ final class Reading implements AutoCloseable {
         }
     }
 
-    /** How many dead letters there are. */
+    /** Returns the number of dead-letter messages of {@link Group#REFUSING}. */
     long countLetters() {
         return queuesOf(LETTERS + Group.REFUSING.title()).stream()
                 .mapToLong(reader::endOffset)
                 .sum();
     }
 
-    /** All dead letters; once. */
+    /** Adds all dead-letter messages to the history. Call this only once. */
     void letters() {
         for (Group group : Group.values()) {
             for (QueueRef queue : queuesOf(LETTERS + group.title())) {

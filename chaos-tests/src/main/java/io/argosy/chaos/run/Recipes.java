@@ -14,20 +14,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Faults that belong together, as they have broken other systems. */
+/** Combinations of faults that have exposed bugs in other systems. */
 final class Recipes {
 
-    /** Longer than an election takes on a busy machine. */
+    /** The failover timeout, which is longer than an election takes on a busy machine. */
     private static final Duration FAILOVER = Duration.ofSeconds(10);
 
-    /** Messages whose answer died with the leader's connections come again after 30 s. */
+    /** The redelivery timeout. Deliveries that were lost with the leader's connections are repeated after 30 s. */
     private static final Duration AGAIN = Duration.ofSeconds(60);
 
     private static final long UNCOMMITTED_MILLIS = 300;
 
     /**
-     * The old leader has entries that no other replica has, and nothing new is sent: what was acknowledged must be
-     * served all the same.
+     * Kills a leader that has unreplicated entries, and pauses all producers. Acknowledged messages must be delivered
+     * even though nothing new is sent.
      */
     static final Strike SILENCE =
             new Strike("the leader dies with entries of its own, and nothing is sent", Kind.KILL, arena -> {
@@ -38,7 +38,7 @@ final class Recipes {
                 arena.clients().silence(true);
                 try {
                     arena.cluster().kill(leader);
-                    // What is held is lost with its connection.
+                    // Reset the connections to discard the blocked bytes.
                     int unused = arena.links().resetPeers();
                     ways.forEach(Way::letGo);
                     if (!Patience.comes(FAILOVER, () -> arena.findLeader().isPresent())) {
@@ -58,13 +58,13 @@ final class Recipes {
                 arena.cluster().restart(leader);
             });
 
-    /** No majority is left that knows anything: the group must not go on without its past. */
+    /** Empties the disks of a majority. The Raft group must not accept writes without its earlier data. */
     static final Strike MAJORITY_WIPED =
             new Strike("two of three disks are empty after a loss of power", Kind.BEYOND, arena -> {
                 List<Integer> lost = arena.followers(arena.leader());
                 arena.cluster().script("kill", "all");
                 lost.forEach(replica -> move(arena.cluster().replicaFolder(replica), "", ".aside"));
-                // They never get so far that the script is content.
+                // Start the replicas in the background: they never become ready, so the script blocks.
                 List<CompletableFuture<?>> starts = new ArrayList<>();
                 for (int replica : arena.members()) {
                     starts.add(CompletableFuture.supplyAsync(
@@ -110,7 +110,10 @@ final class Recipes {
 
     private Recipes() {}
 
-    /** What is sent from now on, without a majority, may not be acknowledged; what was stored before may still be. */
+    /**
+     * Checks that no message sent after the loss of the majority is acknowledged. Earlier sends may still be
+     * acknowledged.
+     */
     private static void requireRefusal(Arena arena) {
         long beganMillis = arena.observer().history().millis(System.nanoTime());
         Patience.pause(1_000);

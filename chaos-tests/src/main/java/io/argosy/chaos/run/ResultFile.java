@@ -9,7 +9,7 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The figures of a run, for {@link ResultTable} and other programs. */
+/** Writes the statistics of a run as JSON, for {@link ResultTable} and other tools. */
 final class ResultFile {
 
     private ResultFile() {}

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
 
-/** One table of several runs, as Markdown, from their {@code result.json}. */
+/** Prints a Markdown table that summarizes the {@code result.json} files of several runs. */
 public final class ResultTable {
 
     private static final List<String> HEADS = List.of(
@@ -34,7 +34,7 @@ public final class ResultTable {
 
     private ResultTable() {}
 
-    /** Arguments: the files. */
+    /** Prints the table for the result files given as arguments. */
     public static void main(String[] files) throws IOException {
         List<JsonNode> runs = new ArrayList<>();
         for (String file : files) {
@@ -95,7 +95,7 @@ public final class ResultTable {
 
     private static long anomalies(JsonNode run, Anomaly... kinds) {
         return Arrays.stream(kinds)
-                // Earlier runs know fewer kinds.
+                // Files from earlier versions lack some anomaly kinds.
                 .mapToLong(kind -> run.get("anomalies").path(kind.name()).asLong())
                 .sum();
     }

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** What a run does to a cluster, and under which load. */
+/** The chaos scenarios, each of which defines a set of faults and a client workload. */
 enum Scenario {
     S1("smoke: the leader is killed, frozen and cut off, and all replicas are killed"),
     S2("kills, pauses and partitions, of brokers and clients"),
@@ -29,10 +29,10 @@ enum Scenario {
     S13("message groups: consumers work long and die, messages are stuck, leaders die, a clock is wrong"),
     S14("message groups with official clients alone, Java and Node.js, while leaders are killed");
 
-    /** Small files, so that there are sealed ones to damage. */
+    /** Settings for small segments, so that there are sealed segments to corrupt. */
     private static final Map<String, String> SMALL_FILES = Map.of("ARGOSY_RAFT_SEGMENT_SIZE", "1MiB");
 
-    /** New replicas are brought up by snapshots once the log is trimmed. */
+    /** Settings for a small log, so that it is trimmed and new replicas need a snapshot. */
     private static final Map<String, String> SMALL_LOG =
             Map.of("ARGOSY_RAFT_SEGMENT_SIZE", "1MiB", "ARGOSY_RAFT_MAX_BYTES", "64MiB");
 
@@ -42,22 +42,22 @@ enum Scenario {
         this.title = title;
     }
 
-    /** For people. */
+    /** Returns a human-readable description. */
     String title() {
         return title;
     }
 
-    /** Whether a killed broker loses what was not synced, like a machine without power. */
+    /** Returns whether a killed broker loses its unsynced writes, as in a power failure. */
     private boolean isForgetful() {
         return this == S3 || this == S6 || this == S10;
     }
 
-    /** Whether its strikes come in any order: one can only go back to a release after leaving it. */
+    /** Returns whether the faults run in random order. In S9, a downgrade must follow an upgrade. */
     boolean isMixed() {
         return this != S9;
     }
 
-    /** Of the brokers. */
+    /** Returns the environment variables for the brokers. */
     Map<String, String> environment() {
         Map<String, String> environment = new HashMap<>(
                 switch (this) {
@@ -68,19 +68,19 @@ enum Scenario {
         if (this != S9) {
             environment.putAll(FaultyBroker.environment());
         }
-        // Brokers live for minutes here, in which the second compiler costs more than it gives.
+        // Brokers run for only minutes here, so the C2 compiler costs more CPU than it saves.
         String options = "-XX:TieredStopAtLevel=1";
         environment.put(
                 "ARGOSY_JAVA_OPTS", isForgetful() ? options + " -D" + FaultyBroker.FORGETFUL + "=true" : options);
         return environment;
     }
 
-    /** Whether the log becomes so full that it loses its oldest messages. */
+    /** Returns whether the log can fill up, so that retention deletes the oldest messages. */
     boolean trims() {
         return this == S4 || this == S5 || this == S8;
     }
 
-    /** What the first release knows, where it takes part. */
+    /** Returns the message kinds to send. S9 uses only the kinds that the first release supports. */
     Set<Sort> sorts() {
         return switch (this) {
             case S9, S11 -> EnumSet.of(Sort.ORDERED, Sort.PLAIN);
@@ -99,7 +99,7 @@ enum Scenario {
         };
     }
 
-    /** How many processes there are with our client: the short scenario does with one. */
+    /** Returns the number of processes that use the Argosy client. */
     int ownClients() {
         return switch (this) {
             case S14 -> 0;
@@ -108,24 +108,24 @@ enum Scenario {
         };
     }
 
-    /** Of each producer. */
+    /** Returns the number of message groups per producer. */
     int messageGroups() {
         return this == S14 ? 10_000 : 40;
     }
 
-    /** Whether consumers work very long on some messages of message groups: longer than most strikes take. */
+    /** Returns whether consumers process some FIFO messages for longer than most faults last. */
     boolean isPatient() {
         return this == S2 || this == S8 || this == S13 || this == S14;
     }
 
-    /** So long all is well before each strike, and servers know for certain what consumers have. */
+    /** Returns the extra fault-free time between faults, which lets the broker confirm which deliveries arrived. */
     long calmMillis() {
         return this == S13 || this == S14 ? 8_000 : 0;
     }
 
     /**
-     * @param now starts brokers of today
-     * @param earlier starts those of the first release, if they are at hand
+     * @param now a cluster handle that starts brokers of the current version
+     * @param earlier a cluster handle that starts brokers of the first release, if available
      */
     List<Strike> strikes(Cluster now, Optional<Cluster> earlier) {
         return switch (this) {
@@ -231,8 +231,8 @@ enum Scenario {
     }
 
     /**
-     * What comes after all others. A leader of the first release keeps messages whose answer was lost back for three
-     * hours.
+     * Returns the step to run after all faults. S9 ends with an upgrade, because a first-release leader waits three
+     * hours before it repeats a lost delivery.
      */
     Optional<Strike> last(Cluster now) {
         return this == S9

@@ -1,14 +1,14 @@
 package io.argosy.chaos.run;
 
 /**
- * One thing that is done to a running cluster, and taken back.
+ * A fault that is injected into a running cluster and then healed.
  *
- * @param name for plan and report
- * @param action returns once all is healed; throws {@link NoEffect} if it struck nothing
+ * @param name the name shown in the progress output and the report
+ * @param action injects the fault and returns after healing it; throws {@link NoEffect} if the fault had no effect
  */
 record Strike(String name, Kind kind, Action action) {
 
-    /** Classes of faults, as reports count them. */
+    /** The fault categories that the reports count. */
     enum Kind {
         KILL,
         POWER,
@@ -25,7 +25,7 @@ record Strike(String name, Kind kind, Action action) {
         BEYOND
     }
 
-    /** @see Strike */
+    /** Injects and heals a fault. */
     interface Action {
         void run(Arena arena);
     }

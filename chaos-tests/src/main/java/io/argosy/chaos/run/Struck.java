@@ -5,10 +5,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A strike that is over; times are milliseconds since the run began.
+ * The record of a completed fault. Times are milliseconds since the start of the run.
  *
- * @param gapMillis for each client the longest time without an acknowledgement, until all was well again
- * @param idle why it had no effect; empty if it had
+ * @param gapMillis the longest time without an acknowledgement until the cluster recovered, by client library
+ * @param idle the reason why the fault had no effect, or empty if it had an effect
  */
 record Struck(
         Strike strike,

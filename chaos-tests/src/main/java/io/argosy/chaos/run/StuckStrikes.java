@@ -24,15 +24,17 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One message keeps the others of its message group waiting. They must be worked on in the end, and be no dead letters:
- * what does not come in time the verdict names.
+ * Faults in which a poison message blocks its message group. The messages behind it must eventually be delivered and
+ * must not be dead-lettered. The final check reports any that are missing.
  */
 final class StuckStrikes {
 
     private static final int WAITING = 10;
     private static final int DEATHS_MAX = 8;
 
-    /** A dead consumer is gone after 12 s, and a failed attempt waits for a second. */
+    /**
+     * The timeout for the message group to resume. The broker drops a dead consumer after 12 s and retries after 1 s.
+     */
     private static final Duration GOES_ON = Duration.ofSeconds(60);
 
     static final Strike MOVED =
@@ -40,7 +42,7 @@ final class StuckStrikes {
                 Line line = send(arena);
                 try (Consumer consumer = new Consumer(arena, line, Way.PUSH, false)) {
                     Patience.await("the consumer has the message", () -> arena.came(line.stuck));
-                    // From now on it works in vain.
+                    // Record the delivery as failed, because the move revokes it.
                     arena.observer()
                             .history()
                             .add(Fact.failed(Group.STUCK, line.stuck, System.nanoTime())
@@ -69,12 +71,15 @@ final class StuckStrikes {
 
     private StuckStrikes() {}
 
-    /** A message group: the first message, and the others. */
+    /** The IDs of a poison message and of the messages behind it in its message group. */
     private record Line(long stuck, List<Long> waiting) {}
 
     private record Place(int queue, long offset) {}
 
-    /** Receipts of message groups do not name the queue. */
+    /**
+     * Finds a message's queue and offset by scanning, because the send receipt of a FIFO message does not name the
+     * queue.
+     */
     private static Place place(Arena arena, long id) {
         List<Place> found = new ArrayList<>();
         try (PullConsumer reader = arena.client().pullConsumer("chaos-checker").build()) {
@@ -124,7 +129,7 @@ final class StuckStrikes {
         }
     }
 
-    /** A process that lives as long as the strike needs it. */
+    /** A consumer process that runs for the duration of the fault. */
     private static final class Consumer implements AutoCloseable {
 
         private final Arena arena;

@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** What a run prints in the end. */
+/** Prints the summary at the end of a chaos run. */
 final class TextReport {
 
     private final PrintStream out;
@@ -96,7 +96,7 @@ final class TextReport {
                 .collect(Collectors.joining(", "));
     }
 
-    /** The fault that went on when an anomaly happened, or the last one before it. */
+    /** Describes the most recent fault that started before an anomaly. */
     static String around(Outcome outcome, Anomalies.Example example) {
         if (example.atMillis() <= 0) {
             return "";

@@ -4,11 +4,11 @@ import io.argosy.chaos.run.Observer.Library;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Acknowledgements in each second of a run, and how long they took. Thread-safe. */
-@SuppressWarnings("EnumOrdinal") // Numbers live no longer than a run.
+/** Records the number and latency of send acknowledgements for each second of a run. Thread-safe. */
+@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
 final class Timeline {
 
-    /** Latencies are counted by their powers of the square root of two. */
+    /** The number of latency histogram buckets. Bucket bounds grow by a factor of the square root of two. */
     private static final int STEPS = 40;
 
     private static final class Second {
@@ -41,7 +41,8 @@ final class Timeline {
     }
 
     /**
-     * Milliseconds that so many of a hundred stayed below in that second, within a fifth; 0 if none was acknowledged.
+     * Returns a latency percentile for one second, in milliseconds and accurate to 20 %, or 0 if nothing was
+     * acknowledged.
      */
     synchronized long percentile(Library library, int second, int percent) {
         int[] latencies = seconds.get(second).latencies[library.ordinal()];

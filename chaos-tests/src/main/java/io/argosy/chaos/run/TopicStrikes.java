@@ -14,7 +14,7 @@ import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
 import io.argosy.client.SendReceipt;
 
-/** Topics that come and go, whichever replica leads. */
+/** A fault that creates and deletes a topic across a leader change. */
 final class TopicStrikes {
 
     private static final int MESSAGES = 50;
@@ -22,7 +22,7 @@ final class TopicStrikes {
 
     private int number;
 
-    /** Under the same name each time: nothing of an earlier topic may be in the next one. */
+    /** Returns the fault. It reuses one topic name, to check that a recreated topic contains no old messages. */
     Strike comeAndGo() {
         return new Strike("a topic is created, the leader killed, the topic read and deleted", Kind.TOPIC, this::run);
     }
@@ -43,7 +43,7 @@ final class TopicStrikes {
         arena.cluster().argosy("topic", "delete", TOPIC, "--yes");
     }
 
-    /** As producer 0, which no client is. */
+    /** Sends messages as producer 0, a number that no client process has. */
     private void send(Producer producer, History history, int place, int from) {
         for (int i = from; i < from + MESSAGES; i++) {
             long id = (long) number * 2 * MESSAGES + i;
