@@ -16,7 +16,7 @@ public record Arguments(Optional<Path> configFile, List<String> flags, boolean c
         flags = List.copyOf(flags);
     }
 
-    /** @throws ConfigException naming every argument that makes no sense */
+    /** @throws ConfigException listing every invalid argument */
     public static Arguments parse(List<String> args) {
         List<String> flags = new ArrayList<>();
         List<String> problems = new ArrayList<>();
@@ -49,7 +49,7 @@ public record Arguments(Optional<Path> configFile, List<String> flags, boolean c
                 configFile, flags, args.contains("--check"), args.contains("--help"), args.contains("--version"));
     }
 
-    /** @throws ConfigException if the file is not readable YAML or any value is bad */
+    /** @throws ConfigException if the file is not valid YAML or any value is invalid */
     public Config load(List<ConfigKey<?>> keys, Map<String, String> environment) {
         return new ConfigSources(configFile.map(YamlFile::read), environment, flags).load(keys);
     }

@@ -6,7 +6,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Values of all keys of a process, each with the place it came from. Immutable. */
+/** The resolved configuration of a server process: the value and the origin of every key. Immutable. */
 public final class Config {
 
     private final Map<ConfigKey<?>, Setting> settings;
@@ -21,12 +21,15 @@ public final class Config {
         return (T) setting(key).value();
     }
 
-    /** Where the value was written: {@code broker.yaml:12:14}, {@code ARGOSY_RAFT_HEARTBEAT}, a flag, or default. */
+    /**
+     * Returns where a value was set: {@code broker.yaml:12:14}, {@code ARGOSY_RAFT_HEARTBEAT}, a flag, or
+     * {@code default}.
+     */
     public String origin(ConfigKey<?> key) {
         return setting(key).origin();
     }
 
-    /** For the log: every key that does not have its default, as {@code key=value (origin)}. */
+    /** Returns every explicitly set key as {@code key=value (origin)}, for logging. */
     public List<String> changed() {
         return settings.keySet().stream()
                 .filter(key -> !isDefault(key))
@@ -34,17 +37,17 @@ public final class Config {
                 .toList();
     }
 
-    /** Every key, as {@code key=value (origin)}. */
+    /** Returns every key as {@code key=value (origin)}. */
     public List<String> all() {
         return settings.keySet().stream().map(this::described).toList();
     }
 
     /**
-     * Reports values that are allowed each for itself, but contradict each other. The problem is reported for the first
-     * key that was set, because a default cannot be corrected where it stands.
+     * Formats the error for values that are valid individually but conflict with each other. The error is attributed to
+     * the first key that was set explicitly, because a default has no location that the user could edit.
      *
-     * @param rule what must hold, with the names of the keys
-     * @param keys those that the rule is about
+     * @param rule the violated constraint, including the key names
+     * @param keys the keys that the constraint covers
      */
     public String conflict(String rule, ConfigKey<?>... keys) {
         ConfigKey<?> culprit =
@@ -53,7 +56,7 @@ public final class Config {
                 + Stream.of(keys).map(this::described).collect(Collectors.joining(", "));
     }
 
-    /** Whether nothing has set it. */
+    /** Returns whether the key was not set by any source. */
     public boolean isDefault(ConfigKey<?> key) {
         return origin(key).equals(ConfigSources.DEFAULT_ORIGIN);
     }
@@ -63,8 +66,8 @@ public final class Config {
     }
 
     /**
-     * Builds a component's settings from the values; what its constructor refuses becomes a problem of the
-     * configuration, at the place of the key that is to blame most.
+     * Builds a component's settings from this configuration. If the builder rejects the values, the error is attributed
+     * to {@code toBlame}.
      *
      * @throws ConfigException if the builder throws an IllegalArgumentException
      */

@@ -2,7 +2,7 @@ package io.argosy.server.config;
 
 import java.util.List;
 
-/** The configuration has problems; all of them, one line each, ready to be printed. */
+/** Thrown for an invalid configuration. Lists all errors, one printable line each. */
 public final class ConfigException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -5,11 +5,12 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * One setting, declared once; file, environment, flags and documents all follow from it.
+ * The declaration of a configuration key, from which its YAML name, environment variable, flag and documentation are
+ * derived.
  *
- * @param name dotted, camelCase inside a part: {@code raft.electionMin}
- * @param defaultValue empty if the key must be set
- * @param doc one line: what it is, and what too small or too large does
+ * @param name the dotted name with camelCase parts, such as {@code raft.electionMin}
+ * @param defaultValue the default, or empty if the key is required
+ * @param doc a one-line description, including the effect of values that are too small or too large
  */
 public record ConfigKey<T>(String name, ValueType<T> type, Optional<T> defaultValue, String doc) {
 
@@ -30,7 +31,7 @@ public record ConfigKey<T>(String name, ValueType<T> type, Optional<T> defaultVa
         return new ConfigKey<>(name, type, Optional.empty(), doc);
     }
 
-    /** {@code ARGOSY_RAFT_ELECTION_MIN} for {@code raft.electionMin}. */
+    /** Returns the environment variable name, such as {@code ARGOSY_RAFT_ELECTION_MIN} for {@code raft.electionMin}. */
     public String variable() {
         return ConfigSources.VARIABLE_PREFIX
                 + HUMP.matcher(name).replaceAll("$1_$2").replace('.', '_').toUpperCase(Locale.ROOT);

@@ -2,12 +2,12 @@ package io.argosy.server.config;
 
 import java.util.List;
 
-/** Documents made from the declared keys. */
+/** Generates reference documentation from the declared configuration keys. */
 public final class ConfigReference {
 
     private ConfigReference() {}
 
-    /** A table of all keys, in the order given. */
+    /** Returns a Markdown table of the keys, in the given order. */
     public static String markdown(List<ConfigKey<?>> keys) {
         StringBuilder table =
                 new StringBuilder("| Key | Default | Allowed values | Description |\n| --- | --- | --- | --- |\n");
@@ -25,7 +25,7 @@ public final class ConfigReference {
         return table.toString();
     }
 
-    /** The same for a terminal. */
+    /** Returns a plain text list of the keys, for {@code --help}. */
     public static String plain(List<ConfigKey<?>> keys) {
         StringBuilder text = new StringBuilder();
         for (ConfigKey<?> key : keys) {
@@ -44,9 +44,9 @@ public final class ConfigReference {
     }
 
     /**
-     * The document with what stands between {@code <!-- begin NAME -->} and {@code <!-- end NAME -->} replaced.
+     * Replaces the text between {@code <!-- begin NAME -->} and {@code <!-- end NAME -->} in a document.
      *
-     * @throws IllegalArgumentException if the document lacks the two marks
+     * @throws IllegalArgumentException if the document lacks either marker
      */
     public static String withSection(String document, String name, String content) {
         String begin = "<!-- begin " + name + " -->\n";

@@ -10,15 +10,15 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Where values come from, weakest first: default, file, environment, flags.
+ * The sources of configuration values. In increasing precedence: default, file, environment, flags.
  *
- * @param file parsed YAML; empty for none
- * @param environment variables of the process; those that begin with {@link #VARIABLE_PREFIX} count
- * @param flags {@code key=value}, in the order given; the last one of a key wins
+ * @param file the parsed YAML file, if any
+ * @param environment the process environment; only variables that start with {@link #VARIABLE_PREFIX} are used
+ * @param flags the {@code key=value} flags in command-line order; the last flag for a key wins
  */
 public record ConfigSources(Optional<YamlFile> file, Map<String, String> environment, List<String> flags) {
 
-    /** What the name of every variable begins with. */
+    /** The prefix of all configuration environment variables. */
     public static final String VARIABLE_PREFIX = "ARGOSY_";
 
     static final String DEFAULT_ORIGIN = "default";
@@ -37,15 +37,15 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
     }
 
     /**
-     * Binds all keys.
+     * Resolves the values of all keys.
      *
-     * @throws ConfigException with every unknown key and bad value found
+     * @throws ConfigException listing every unknown key and invalid value
      */
     public Config load(List<ConfigKey<?>> keys) {
         return new Binding(keys).bind();
     }
 
-    /** A text and its place. */
+    /** An unparsed value and the location where it was set. */
     record Raw(String text, String origin) {}
 
     private final class Binding {
@@ -83,8 +83,8 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
         }
 
         /**
-         * A variable that belongs to another process, or to a launcher, is none of our business; one that looks like a
-         * slip of the pen for a key of this process is.
+         * Reads the environment. Unknown variables are ignored, because they may be meant for another process or a
+         * launcher, unless they look like a misspelled key of this process.
          */
         private void readEnvironment() {
             Map<String, String> namesByVariable =

@@ -2,7 +2,7 @@ package io.argosy.server.config;
 
 import java.net.InetSocketAddress;
 
-/** An address as written: a name is kept as a name, so that it is looked up again with each new connection. */
+/** An unresolved host and port. The host name is kept so that it is resolved again for each new connection. */
 public record HostPort(String host, int port) {
 
     public HostPort {
@@ -15,9 +15,9 @@ public record HostPort(String host, int port) {
     }
 
     /**
-     * Reads {@code host:port}; an IPv6 host stands in brackets, as in {@code [::1]:8081}.
+     * Parses {@code host:port}. An IPv6 host must be in brackets, as in {@code [::1]:8081}.
      *
-     * @throws IllegalArgumentException with a text for people
+     * @throws IllegalArgumentException with a user-facing message if the text is invalid
      */
     public static HostPort parse(String text) {
         int colon = text.lastIndexOf(':');
@@ -37,7 +37,7 @@ public record HostPort(String host, int port) {
         }
     }
 
-    /** Looks the name up now; for listeners. */
+    /** Resolves the host name now, to bind a listening socket. */
     public InetSocketAddress resolve() {
         return new InetSocketAddress(host, port);
     }

@@ -4,13 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Where a process listens: two keys that belong together. */
+/** The pair of configuration keys that define a listen address. */
 public record Listener(ConfigKey<String> host, ConfigKey<Integer> port) {
 
-    /** Take the port on all addresses of the machine. */
+    /** The wildcard hosts, which bind a port on all interfaces. */
     private static final Set<String> ALL_ADDRESSES = Set.of("0.0.0.0", "::", "[::]", "*");
 
-    /** Ports of one process that are the same, as problems of the configuration; 0 takes any free one. */
+    /** Returns an error for each pair of listeners that would bind the same port. Port 0 never conflicts. */
     public static List<String> conflicts(Config config, List<Listener> listeners) {
         List<String> conflicts = new ArrayList<>();
         for (int i = 0; i < listeners.size(); i++) {

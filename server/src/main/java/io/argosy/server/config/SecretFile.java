@@ -14,32 +14,38 @@ import java.util.regex.Pattern;
 import java.util.zip.Deflater;
 
 /**
- * A file with the cluster secret: what is wrong with it although it can be used.
+ * Checks a usable cluster secret file for weaknesses, such as open permissions or a guessable secret.
  *
- * @param environment of the process
+ * @param environment the process environment
  */
 public record SecretFile(Path file, Map<String, String> environment) {
 
-    /** Which container engines put there. */
+    /** The marker files that container engines create. */
     private static final List<Path> CONTAINER_MARKS = List.of(Path.of("/.dockerenv"), Path.of("/run/.containerenv"));
 
     private static final String IN_KUBERNETES = "KUBERNETES_SERVICE_HOST";
 
-    /** As many as a secret must have at least, without those that repeat others. */
+    /** The minimum size of a secret after compression, which removes repetition. */
     private static final int BYTES_MIN = 16;
 
-    /** The marks of UTF-8, and of UTF-16 before ASCII. */
+    /** Matches a UTF-8 byte order mark, or a UTF-16 byte order mark followed by ASCII text. */
     private static final Pattern MARKED =
             Pattern.compile("\\xEF\\xBB\\xBF|\\xFF\\xFE(.\\x00){4}|\\xFE\\xFF(\\x00.){4}");
 
-    /** In a container there are no other users, and its engine decides who may read files that it brings. */
+    /**
+     * Returns an error if the file is world-readable. The check is skipped in a container, which has no other users and
+     * whose engine sets the permissions of mounted files.
+     */
     public Optional<String> mistake() {
         boolean inContainer = environment.containsKey(IN_KUBERNETES)
                 || CONTAINER_MARKS.stream().anyMatch(Files::exists);
         return inContainer ? Optional.empty() : openToAll();
     }
 
-    /** That all users of the machine can read it; empty if they cannot, or this system does not tell. */
+    /**
+     * Returns an error if the file is world-readable, or empty if it is not or the file system has no POSIX
+     * permissions.
+     */
     Optional<String> openToAll() {
         try {
             Path real = file.toRealPath();
@@ -62,7 +68,7 @@ public record SecretFile(Path file, Map<String, String> environment) {
         return view != null && view.readAttributes().permissions().contains(what);
     }
 
-    /** That it is easy to guess, or counts twice. */
+    /** Returns a warning if the secret is easy to guess, or is ambiguous because it starts with a byte order mark. */
     public Optional<String> warning() {
         byte[] secret;
         try {

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Keys that brokers and name servers have alike, and what is checked of them. */
+/** The configuration keys that brokers and name servers share, and their consistency checks. */
 public final class ServerKeys {
 
     public static final ValueType<String> HOST =
@@ -57,7 +57,7 @@ public final class ServerKeys {
         return ConfigKey.of(name, ValueType.optional(ValueType.path()), Optional.empty(), description);
     }
 
-    /** @param preferred both kinds of connections are taken */
+    /** @param preferred the default mode, which accepts both TLS and plaintext connections */
     public static <E extends Enum<E>> ConfigKey<E> clientTls(Class<E> uses, E preferred) {
         return ConfigKey.of(
                 "client.tls",
@@ -66,7 +66,7 @@ public final class ServerKeys {
                 "TLS on the client port: 'preferred' also accepts plaintext, and 'required' rejects it");
     }
 
-    /** @param required certificates of the authority alone are taken, if there is one */
+    /** @param required the default mode, which accepts only certificates signed by the CA, if one is configured */
     public static <E extends Enum<E>> ConfigKey<E> peerTls(Class<E> uses, E required) {
         return ConfigKey.of(
                 "peer.tls",
@@ -76,7 +76,7 @@ public final class ServerKeys {
                         + " self-generated certificates, for use during a migration");
     }
 
-    /** What contradicts itself in these keys, and among the ports of the process. */
+    /** Returns an error for each incomplete set of TLS keys and each port conflict. */
     public static List<String> conflicts(Config config, List<Listener> listeners) {
         List<String> conflicts = new ArrayList<>();
         if (isInPart(config, List.of(CLIENT_TLS_CERTIFICATE, CLIENT_TLS_KEY))) {

@@ -3,8 +3,9 @@ package io.argosy.server.config;
 import java.util.regex.Pattern;
 
 /**
- * Variables that Kubernetes, and Docker for its links, give a process for the services near it. A service called {@code
- * argosy-client} becomes {@code ARGOSY_CLIENT_PORT=tcp://10.0.0.7:10911} and six more: they are no settings.
+ * Recognizes the service discovery variables that Kubernetes and Docker links inject, so that they are not mistaken for
+ * settings. For example, a service named {@code argosy-client} produces {@code ARGOSY_CLIENT_PORT=tcp://10.0.0.7:10911}
+ * and six more.
  */
 final class ServiceVariables {
 
@@ -14,7 +15,10 @@ final class ServiceVariables {
 
     private ServiceVariables() {}
 
-    /** The name of the last kind may be that of a key, but what it holds is no port. */
+    /**
+     * Returns whether a variable is for service discovery. A {@code _PORT} variable can have the name of a real key, so
+     * it is recognized by its URL value.
+     */
     static boolean isOne(String name, String value) {
         return NAME.matcher(name).matches()
                 || (name.endsWith("_PORT") && ADDRESS.matcher(value).matches());

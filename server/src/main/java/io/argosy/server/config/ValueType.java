@@ -20,8 +20,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * How the text of a value is read and written, and which values are allowed. A list is written with commas between its
- * parts, a map as {@code key=value} parts; a YAML file may use its own lists and maps instead.
+ * Parses, validates and formats one type of configuration value. Lists are comma-separated, and maps are lists of
+ * {@code key=value}. A YAML file may use native lists and maps instead.
  */
 public final class ValueType<T> {
 
@@ -55,23 +55,26 @@ public final class ValueType<T> {
     }
 
     /**
-     * A type of its own.
+     * Creates a custom type.
      *
-     * @param allowed the allowed values, for people
-     * @param reader throws IllegalArgumentException that says what is wrong
-     * @param writer the reader's inverse
+     * @param allowed a human-readable description of the allowed values
+     * @param reader parses a value, or throws an IllegalArgumentException that says what is wrong
+     * @param writer formats a value so that {@code reader} can parse it
      */
     public static <T> ValueType<T> of(
             String name, String allowed, Function<String, T> reader, Function<T, String> writer) {
         return new ValueType<>(name, allowed, reader, writer);
     }
 
-    /** Lengths of time: {@code 50ms}, {@code 1.5s}, {@code 72h}; units us, ms, s, m, h, d. */
+    /**
+     * Returns a type for durations such as {@code 50ms}, {@code 1.5s} or {@code 72h}. The units are us, ms, s, m, h and
+     * d.
+     */
     public static ValueType<Duration> duration(Duration min, Duration max) {
         return range("duration", min, max, ValueType::readDuration, ValueType::writeDuration);
     }
 
-    /** Sizes: {@code 64MiB}; units B, KiB, MiB, GiB, TiB. */
+    /** Returns a type for sizes such as {@code 64MiB}. The units are B, KiB, MiB, GiB and TiB. */
     public static ValueType<Long> bytes(long min, long max) {
         return range("size", min, max, text -> readScaled(text, BYTES_BY_UNIT, "a size such as 64MiB"), v -> {
             return writeScaled(v, BYTES_BY_UNIT);
@@ -96,7 +99,7 @@ public final class ValueType<T> {
                 v -> Boolean.toString(v));
     }
 
-    /** The constants of an enum, written in lower case. */
+    /** Returns a type for the constants of an enum, written in lower case. */
     public static <E extends Enum<E>> ValueType<E> oneOf(Class<E> type) {
         List<E> constants = List.of(type.getEnumConstants());
         String allowed = constants.stream().map(ValueType::lowerCase).collect(Collectors.joining(" or "));
@@ -112,7 +115,7 @@ public final class ValueType<T> {
                 ValueType::lowerCase);
     }
 
-    /** Text that matches a pattern as a whole. */
+    /** Returns a type for text that fully matches a pattern. */
     public static ValueType<String> text(Pattern pattern, String allowed) {
         return new ValueType<>(
                 "text",
@@ -126,7 +129,7 @@ public final class ValueType<T> {
                 v -> v);
     }
 
-    /** The text as it is. */
+    /** Returns a type that accepts any text. */
     public static ValueType<String> text(String allowed) {
         return new ValueType<>("text", allowed, text -> text, v -> v);
     }
@@ -148,7 +151,7 @@ public final class ValueType<T> {
                 Path::toString);
     }
 
-    /** Port 0 asks the system for a free one. */
+    /** Returns a type for {@code host:port}. Port 0 lets the operating system choose a free port. */
     public static ValueType<HostPort> hostPort() {
         return new ValueType<>("address", "host:port", HostPort::parse, HostPort::toString);
     }
@@ -177,7 +180,7 @@ public final class ValueType<T> {
                         .collect(Collectors.joining(",")));
     }
 
-    /** A value that may be left out; the empty text stands for none. */
+    /** Returns a type for an optional value, where the empty string means absent. */
     public static <T> ValueType<Optional<T>> optional(ValueType<T> type) {
         return new ValueType<>(
                 type.name,
@@ -186,12 +189,12 @@ public final class ValueType<T> {
                 value -> value.map(type::write).orElse(""));
     }
 
-    /** @throws IllegalArgumentException with a text for people that says what is wrong, not what is allowed */
+    /** @throws IllegalArgumentException if the text is invalid; the message does not list the allowed values */
     public T read(String text) {
         return reader.apply(text);
     }
 
-    /** The shortest text that {@link #read} turns back into the value. */
+    /** Returns the shortest text that {@link #read} parses to the given value. */
     public String write(T value) {
         return writer.apply(value);
     }
@@ -200,7 +203,7 @@ public final class ValueType<T> {
         return name;
     }
 
-    /** The allowed values, for people: {@code 10ms to 10s}. */
+    /** Returns a human-readable description of the allowed values, such as {@code 10ms to 10s}. */
     public String allowed() {
         return allowed;
     }
@@ -233,7 +236,7 @@ public final class ValueType<T> {
     }
 
     private static String writeDuration(Duration value) {
-        // Days only from two on: people say 72h, and 24h rather than 1d.
+        // Write durations under four days in hours, because 24h and 72h are more common than 1d and 3d.
         long nanos = value.toNanos();
         long hour = 3_600_000_000_000L;
         if (nanos % hour == 0 && nanos != 0 && nanos < 96 * hour) {
@@ -242,7 +245,7 @@ public final class ValueType<T> {
         return nanos == 0 ? "0s" : writeScaled(nanos, NANOS_BY_UNIT);
     }
 
-    /** A bare 0 needs no unit; any other number does, because guessing one has cost people nights. */
+    /** Parses a number with a unit. Only 0 may omit the unit, because guessing a unit invites misconfiguration. */
     private static long readScaled(String text, Map<String, Long> unitsByName, String expected) {
         Matcher matcher = NUMBER_AND_UNIT.matcher(text);
         if (!matcher.matches()) {
@@ -292,7 +295,7 @@ public final class ValueType<T> {
         return Collections.unmodifiableSortedMap(values);
     }
 
-    /** The parts of a list or map, without the white space around them. */
+    /** Splits a comma-separated list or map and trims each element. */
     public static List<String> parts(String text) {
         return text.isBlank()
                 ? List.of()
@@ -303,7 +306,7 @@ public final class ValueType<T> {
         return constant.name().toLowerCase(Locale.ROOT);
     }
 
-    /** Ascending by size, so that the last unit that fits is the largest. */
+    /** Sorts the units by ascending size, so that the last matching unit is the largest. */
     private static Map<String, Long> units(Map<String, Long> units) {
         Map<String, Long> sorted = new LinkedHashMap<>();
         units.entrySet().stream()

@@ -28,9 +28,7 @@ import org.snakeyaml.engine.v2.nodes.NodeTuple;
 import org.snakeyaml.engine.v2.nodes.ScalarNode;
 import org.snakeyaml.engine.v2.nodes.SequenceNode;
 
-/**
- * A YAML file as a tree of nodes that know their line. No objects are built from it: no tags, no types, no surprises.
- */
+/** A YAML configuration file, parsed into nodes with line numbers. It never instantiates objects from YAML tags. */
 public final class YamlFile {
 
     private static final Pattern NO_PLAIN_SPACE = Pattern.compile("[\\p{Zs}\\p{Cf}&&[^ ]]");
@@ -57,8 +55,8 @@ public final class YamlFile {
     }
 
     /**
-     * @param label stands for the file in messages
-     * @throws ConfigException if the text is not YAML
+     * @param label the file name to use in error messages
+     * @throws ConfigException if the text is not valid YAML
      */
     public static YamlFile parse(String label, String text) {
         try {
@@ -72,7 +70,10 @@ public final class YamlFile {
         }
     }
 
-    /** Names the first space that YAML does not take for one: copied from a web page, it looks like any other. */
+    /**
+     * Returns a hint about the first non-breaking space or other invisible character, which is common in text copied
+     * from a web page. Returns an empty string if there is none.
+     */
     private static String invisible(String text) {
         Matcher matcher = NO_PLAIN_SPACE.matcher(text);
         if (!matcher.find()) {
@@ -91,9 +92,9 @@ public final class YamlFile {
     }
 
     /**
-     * The texts of a file that is no configuration of a server, by their keys.
+     * Returns the file's values by key, for YAML files other than a server configuration.
      *
-     * @throws ConfigException if it has another key, or another shape
+     * @throws ConfigException if the file has an unknown key or an invalid structure
      */
     public Map<String, String> texts(List<String> keys) {
         Map<String, String> texts = new HashMap<>();
@@ -112,10 +113,10 @@ public final class YamlFile {
     }
 
     /**
-     * Turns the tree into dotted names and texts.
+     * Flattens the tree into dotted key names and text values.
      *
-     * @param keys known names; where one of them is reached, the rest of the tree is its value
-     * @return problems of the shape, one line each
+     * @param keys the known key names; the whole subtree under a known key is its value
+     * @return the structural errors, one line each
      */
     List<String> flatten(Set<String> keys, BiConsumer<String, ConfigSources.Raw> values) {
         List<String> problems = new ArrayList<>();
@@ -158,7 +159,7 @@ public final class YamlFile {
             } else if (value instanceof MappingNode inner && leadsToAKey(name, keys)) {
                 flatten(name + ".", inner, keys, values, problems);
             } else if (leadsToAKey(name, keys)) {
-                // A section whose keys are all commented out reads as null: that is nothing, not a mistake.
+                // A section whose keys are all commented out parses as null, which is not an error.
                 if (!isNull(value)) {
                     problems.add(place(value) + ": '" + name + "' is a section; expected 'key: value' lines below it");
                 }
@@ -176,7 +177,10 @@ public final class YamlFile {
         return node instanceof ScalarNode scalar && scalar.getTag().toString().endsWith(":null");
     }
 
-    /** A scalar as it stands, a list with commas, a map as key=value with commas, a map of maps as key.key=value. */
+    /**
+     * Converts a node to text: a scalar unchanged, a list comma-separated, a map as {@code key=value} pairs, and a
+     * nested map as {@code key.key=value} pairs.
+     */
     private static Optional<String> text(Node node) {
         if (node instanceof ScalarNode scalar) {
             return Optional.of(isNull(scalar) ? "" : scalar.getValue());
@@ -213,7 +217,7 @@ public final class YamlFile {
         return place(label, node.getStartMark());
     }
 
-    /** {@code file:line:column}, both counted from 1, as editors and compilers do. */
+    /** Formats a location as {@code file:line:column}, with line and column starting at 1. */
     private static String place(String label, Optional<Mark> mark) {
         return label
                 + mark.map(m -> ":" + (m.getLine() + 1) + ":" + (m.getColumn() + 1))

@@ -1,9 +1,11 @@
 /**
- * Settings of a server process: typed keys, declared once, bound from a YAML file, the environment and flags.
+ * The configuration of a server process. Each {@link ConfigKey} is declared once, and {@link ConfigSources} resolves it
+ * from a YAML file, the environment and flags.
  *
- * <p>Precedence: default, then file, then environment ({@code ARGOSY_RAFT_HEARTBEAT}), then flag ({@code
- * --raft.heartbeat=50ms}). Every problem is reported at once, with its place, the allowed values and the nearest known
- * key; nothing starts with a configuration that has one. No threads, no state.
+ * <p>In increasing precedence: default, file, environment ({@code ARGOSY_RAFT_HEARTBEAT}), flag
+ * ({@code --raft.heartbeat=50ms}). All errors are reported together, each with its location, the allowed values and the
+ * most similar known key. A server never starts with an invalid configuration. The package has no threads or mutable
+ * state.
  */
 @NullMarked
 package io.argosy.server.config;

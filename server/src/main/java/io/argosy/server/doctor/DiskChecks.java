@@ -17,7 +17,10 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 
-/** The disk of a data folder, which need not exist yet. */
+/**
+ * Checks the file system, free space and fsync latency of the disk that holds a data directory, which need not exist
+ * yet.
+ */
 public final class DiskChecks {
 
     public static final String FSYNC = "fsync";
@@ -26,7 +29,7 @@ public final class DiskChecks {
     private static final int FSYNC_BYTES = 4 << 10;
     private static final Duration FSYNC_GOOD = Duration.ofMillis(10);
 
-    /** A disk that needs longer for all of them has shown enough. */
+    /** The time limit for the fsync measurement, after which the samples so far are used. */
     private static final Duration FSYNCS_MAX = Duration.ofSeconds(5);
 
     private static final Set<String> GOOD = Set.of("ext4", "xfs");
@@ -38,7 +41,7 @@ public final class DiskChecks {
     private final Machine machine;
     private final Path folder;
 
-    /** The folder, or the nearest one above it that there is; without links. */
+    /** The real path of the data directory, or of its nearest existing ancestor. */
     private final Path existing;
 
     public DiskChecks(Machine machine, Path folder) {
@@ -55,14 +58,14 @@ public final class DiskChecks {
         try {
             return path.toRealPath();
         } catch (IOException e) {
-            return path; // Closed to this user: its name is all that is known.
+            return path; // The path is not accessible to this user, so use it unresolved.
         }
     }
 
-    /** @param device major:minor */
+    /** @param device the device number as {@code major:minor} */
     private record Mount(String device, String point, String type, String options) {}
 
-    /** The last one counts, where several lie on each other. */
+    /** Returns the mount that contains the directory. If several share a mount point, the last one wins. */
     private Optional<Mount> mount() {
         return machine.text("proc/self/mountinfo").stream()
                 .flatMap(String::lines)
@@ -95,7 +98,7 @@ public final class DiskChecks {
     public Finding scheduler() {
         String check = "disk scheduler";
         String wanted = "none or mq-deadline";
-        // A partition has that of its disk.
+        // A partition uses the scheduler of its parent disk.
         for (String queue : List.of("/queue/scheduler", "/../queue/scheduler")) {
             Optional<String> file = mount().map(mount -> "sys/dev/block/" + mount.device + queue);
             Optional<String> chosen = file.flatMap(name -> machine.find(name, "(?:\\[|^(?=none$))([\\w-]+)"));
@@ -110,7 +113,11 @@ public final class DiskChecks {
         return Finding.unknown(check, Machine.NOT_TOLD, wanted);
     }
 
-    /** @param logBytesMax 0 if the log takes what is free */
+    /**
+     * Checks that the disk has enough free space for the log.
+     *
+     * @param logBytesMax the maximum log size, or 0 if the log may use all free space
+     */
     public Finding room(long logBytesMax, long segmentBytes) {
         String check = "free disk";
         File disk = existing.toFile();
@@ -130,7 +137,10 @@ public final class DiskChecks {
                         fix);
     }
 
-    /** Empty if it cannot be read. Files that a running server deletes meanwhile count as 0. */
+    /**
+     * Returns the total size of a file or directory, or empty if it is unreadable. Files deleted during the scan count
+     * as 0.
+     */
     private static Optional<Long> bytesIn(File file) {
         if (!file.isDirectory()) {
             return Optional.of(file.length());
@@ -142,9 +152,9 @@ public final class DiskChecks {
     }
 
     /**
-     * Writes less than a megabyte to a file that no other process sees, for some seconds at most.
+     * Measures the fsync latency for at most a few seconds, by writing less than a megabyte to a temporary file.
      *
-     * @param harmful from there on it costs elections
+     * @param harmful the latency at which slow fsyncs cause leader elections
      */
     public Finding fsync(Duration harmful, LongSupplier nanoClock) {
         String wanted = "p99 of " + FSYNC_GOOD.toMillis() + " ms at most";

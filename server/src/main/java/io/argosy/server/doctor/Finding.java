@@ -1,23 +1,23 @@
 package io.argosy.server.doctor;
 
 /**
- * What one check says.
+ * The result of one system check.
  *
- * @param check its name, which scripts know
- * @param found what is there
- * @param wanted what should be
- * @param why it matters; empty if it is fine
- * @param fix the command that changes it, or else the step; empty if it is fine
+ * @param check the name of the check, which scripts rely on
+ * @param found the actual value
+ * @param wanted the recommended value
+ * @param why the reason that the difference matters, or empty if the check passed
+ * @param fix the command or action that fixes it, or empty if the check passed
  */
 public record Finding(String check, Verdict verdict, String found, String wanted, String why, String fix) {
 
-    /** The worst first. */
+    /** The severity of a result, from worst to best. */
     public enum Verdict {
-        /** The server would fail, lose messages, or not be reached. */
+        /** The server would fail, lose messages or be unreachable. */
         PROBLEM,
-        /** It works, and would work better. */
+        /** The server works, but a change would improve it. */
         ADVICE,
-        /** This system does not tell. */
+        /** The operating system does not report the value. */
         UNKNOWN,
         FINE
     }
@@ -30,12 +30,12 @@ public record Finding(String check, Verdict verdict, String found, String wanted
         return new Finding(check, Verdict.UNKNOWN, because, wanted, "", "");
     }
 
-    /** A problem if it is so, unless it is one already. */
+    /** Raises this result to a problem if the condition holds. An existing problem is kept. */
     public Finding problemIf(boolean so, String reason, String step) {
         return worseIf(so, Verdict.PROBLEM, reason, step);
     }
 
-    /** Advice if it is so, unless there is some already, or a problem. */
+    /** Raises this result to advice if the condition holds. Existing advice or a problem is kept. */
     public Finding adviceIf(boolean so, String reason, String step) {
         return worseIf(so, Verdict.ADVICE, reason, step);
     }
@@ -48,12 +48,12 @@ public record Finding(String check, Verdict verdict, String found, String wanted
         return verdict == Verdict.PROBLEM;
     }
 
-    /** Whether there is something to do. */
+    /** Returns whether this result recommends an action. */
     public boolean hasFix() {
         return !fix.isEmpty();
     }
 
-    /** All of one that has a fix. */
+    /** Formats a result that has a fix as a single line. */
     public String line() {
         return check + ": " + found + ", and should be " + wanted + ": " + why + ". Change it: " + fix;
     }

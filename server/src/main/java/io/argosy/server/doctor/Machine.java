@@ -14,10 +14,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What Linux tells of a machine.
+ * Reads Linux system and process information from {@code /proc} and {@code /sys}.
  *
- * @param root has {@code proc} and {@code sys}
- * @param process whose limits count: its folder in {@code proc}
+ * @param root the directory that contains {@code proc} and {@code sys}
+ * @param process the directory name in {@code proc} of the process whose limits are checked
  */
 public record Machine(Path root, String process) {
 
@@ -25,15 +25,16 @@ public record Machine(Path root, String process) {
 
     private static final String SELF = "self";
 
-    /** As this process sees it. */
+    /** Returns a view that uses the limits of the current process. */
     public static Machine at(Path root) {
         return new Machine(root, SELF);
     }
 
     /**
-     * As the server sees it that runs with this file, if one does: a service has other limits than a shell.
+     * Returns a view of the running server that uses the given configuration file, or this view if there is none. A
+     * service has different limits than a shell.
      *
-     * @param starts the command line of such a server has one of these
+     * @param starts command-line fragments, one of which identifies a server process
      */
     public Machine ofServer(List<String> starts, Path configFile) {
         return processes().stream()
@@ -53,7 +54,7 @@ public record Machine(Path root, String process) {
         try {
             return Files.isSameFile(root.resolve(own("cwd")).resolve(word), file);
         } catch (IOException | InvalidPathException e) {
-            return false; // Most words name no file.
+            return false; // Most arguments are not file names.
         }
     }
 
@@ -61,17 +62,17 @@ public record Machine(Path root, String process) {
         return !process.equals(SELF);
     }
 
-    /** A file of the process. */
+    /** Returns the path of a file in the process's {@code proc} directory. */
     String own(String file) {
         return "proc/" + process + "/" + file;
     }
 
-    /** Its command line. */
+    /** Returns the process's command-line arguments. */
     List<String> words() {
         return text(own("cmdline")).map(line -> List.of(line.split("\0", -1))).orElse(List.of());
     }
 
-    /** Their ids; none if the system does not tell. */
+    /** Returns the IDs of all processes, or an empty list if they cannot be listed. */
     List<String> processes() {
         try (Stream<Path> entries = Files.list(root.resolve("proc"))) {
             return entries.map(entry -> entry.getFileName().toString())
@@ -86,9 +87,9 @@ public record Machine(Path root, String process) {
         return Files.exists(root.resolve(file));
     }
 
-    /** Empty if there is no such file, or it is closed to this user. */
+    /** Returns a file's contents, or empty if the file is missing or unreadable. */
     Optional<String> text(String file) {
-        // In one large read: files of sysctl give nothing to a second one.
+        // Use one large read, because sysctl files return nothing on a second read.
         try (var in = Files.newInputStream(root.resolve(file))) {
             return Optional.of(new String(in.readNBytes(1 << 22), StandardCharsets.UTF_8).strip());
         } catch (IOException e) {
@@ -96,7 +97,7 @@ public record Machine(Path root, String process) {
         }
     }
 
-    /** The first group of the pattern, in the first line that has it. */
+    /** Returns the first capture group of the pattern's first match in a file. */
     Optional<String> find(String file, String pattern) {
         return text(file)
                 .flatMap(text -> Pattern.compile(pattern, Pattern.MULTILINE)
@@ -106,12 +107,12 @@ public record Machine(Path root, String process) {
                 .map((MatchResult found) -> found.group(1));
     }
 
-    /** The same, for a group of digits. */
+    /** Like {@link #find}, but parses the capture group as a number. */
     Optional<Long> number(String file, String pattern) {
         return find(file, pattern).filter(digits -> digits.length() <= 18).map(Long::parseLong);
     }
 
-    /** In the largest unit that it has one of. */
+    /** Formats a size in the largest binary unit that does not exceed it. */
     static String size(long bytes) {
         List<String> units = List.of("B", "KiB", "MiB", "GiB", "TiB");
         int unit = Math.min(units.size() - 1, (63 - Long.numberOfLeadingZeros(Math.max(1, bytes))) / 10);

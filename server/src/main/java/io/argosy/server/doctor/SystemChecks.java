@@ -9,16 +9,17 @@ import java.util.function.BiFunction;
 import java.util.regex.Pattern;
 
 /**
- * Kernel, limits, memory, clock and network. All of it is read from small files, in milliseconds.
+ * Checks kernel settings, resource limits, memory, clock synchronization and network settings. The checks only read
+ * small files and take milliseconds.
  *
- * @param javaOptions that a server would be started with
+ * @param javaOptions the JVM options with which a server would be started
  */
 public record SystemChecks(Machine machine, String javaOptions) {
 
     private static final String HUGE_PAGES = "sys/kernel/mm/transparent_hugepage/enabled";
     private static final Pattern HEAP = Pattern.compile("-Xmx(\\d{1,12})([kKmMgG]?)(?!\\S)");
 
-    /** As the kernel calls them, which keeps 15 letters. */
+    /** The process names of time synchronization daemons, truncated to 15 characters as the kernel reports them. */
     private static final Set<String> TIME_KEEPERS = Set.of("chronyd", "ntpd", "systemd-timesyn", "phc2sys");
 
     public List<Finding> all() {
@@ -36,7 +37,7 @@ public record SystemChecks(Machine machine, String javaOptions) {
                 sendBuffer());
     }
 
-    /** @param judge gets the last number of the setting, and the finding for the case that it is fine */
+    /** @param judge computes the result from the setting's last number and a passing result */
     private Finding sysctl(String name, String wanted, BiFunction<Long, Finding, Finding> judge) {
         return machine.number("proc/sys/" + name.replace('.', '/'), "(\\d+)$")
                 .map(value -> judge.apply(value, Finding.fine(name, value.toString(), wanted)))
@@ -97,7 +98,10 @@ public record SystemChecks(Machine machine, String javaOptions) {
                 .orElseGet(() -> Finding.unknown(check, Machine.NOT_TOLD, wanted));
     }
 
-    /** A JVM raises its own limit of files to the hard one, so what this one has is what a server gets. */
+    /**
+     * Checks a resource limit. Every JVM raises its open file limit to the hard limit, so this process has the same
+     * limit as a server would.
+     */
     private Finding limit(String check, String row, long least, String otherwise, String inUnit, String inLimits) {
         String wanted = least + " or more";
         return machine.find(machine.own("limits"), "^" + row + "\\s+(\\d{1,18}|unlimited)\\s")
@@ -138,7 +142,7 @@ public record SystemChecks(Machine machine, String javaOptions) {
         return machine.number("proc/meminfo", "^" + name + ":\\s+(\\d+)").map(kib -> kib << 10);
     }
 
-    /** Of the machine, or of the container or service if that is less; as {@code scripts/jvm.sh} finds it. */
+    /** Returns the smaller of the physical memory and the cgroup limit, computed as in {@code scripts/jvm.sh}. */
     private Optional<Long> memoryBytes() {
         List<Long> limits = new ArrayList<>();
         memoryInfo("MemTotal").ifPresent(limits::add);
@@ -166,7 +170,7 @@ public record SystemChecks(Machine machine, String javaOptions) {
         if (keeper.isPresent()) {
             return Finding.fine(check, "kept by " + keeper.get().replace("timesyn", "timesyncd"), wanted);
         }
-        // A container sees no services of its host, and some systems hide those of other users.
+        // A missing daemon proves nothing in a container, or on a system that hides other users' processes.
         return machine.has("run/systemd/system") && machine.has("proc/1/comm")
                 ? Finding.fine(check, "kept by no service", wanted)
                         .adviceIf(true, "replicas distrust a clock that is 5 s off", "sudo timedatectl set-ntp true")

@@ -20,20 +20,23 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Which broker group a call belongs to, where there are several: queues, handles and transactions are those of one
- * group, also if their topic has places in others.
+ * Determines which broker group must handle a request. Each queue, handle and transaction belongs to one broker group,
+ * even if its topic spans several.
  *
- * @param topic that the call is about; empty if it names none
- * @param named tells the name of the group that the call itself names; false for all if it names none
+ * @param topic the request's topic, or empty if it has none
+ * @param named matches the name of the broker group that the request refers to; matches nothing if it refers to none
  */
 public record Destination(String topic, Predicate<String> named) {
 
     private static final Destination UNKNOWN = new Destination("", group -> false);
 
-    /** Unknown if the request cannot be read: the broker then says what is wrong with it. */
+    /**
+     * Returns the destination of a request. An unparsable request has no specific destination, and the broker that gets
+     * it reports the error.
+     */
     public static Destination of(IncomingCall call) {
         Destination of = of(call.method(), call.request());
-        // A message that is sent has the name that its client uses.
+        // The topic name in a send request does not include the client's namespace yet.
         return new Destination(Namespaces.join(call.namespace(), of.topic), of.named);
     }
 
@@ -47,7 +50,7 @@ public record Destination(String topic, Predicate<String> named) {
         }
     }
 
-    /** Requests name their queue, their handle and their topic in fields that are called the same in all methods. */
+    /** Finds the queue, handle and topic by field name, which is the same in all request types. */
     private static Destination of(Message request) {
         if (request instanceof AckMessageRequest ack) {
             return ack.getEntriesCount() == 0
@@ -83,7 +86,10 @@ public record Destination(String topic, Predicate<String> named) {
         return new Destination(topic.getName(), group -> false);
     }
 
-    /** Clients repeat the broker of the queue as the route told it: a group, or one replica of it. */
+    /**
+     * Matches by the queue's broker name, which clients copy from the route. It names a broker group or one of its
+     * replicas.
+     */
     private static Destination queue(MessageQueue queue) {
         String broker = queue.getBroker().getName();
         return new Destination(
@@ -100,13 +106,14 @@ public record Destination(String topic, Predicate<String> named) {
         return new Destination(topic.getName(), group -> origin.equals(Optional.of(group)));
     }
 
-    /** The group that the call itself names; empty if it names none, or one that is gone. */
+    /** Returns the broker group that the request refers to, or empty if there is none or it no longer exists. */
     public Optional<Group> named(List<Group> groups) {
         return groups.stream().filter(group -> named.test(group.name())).findFirst();
     }
 
     /**
-     * The group that the call names, else one that has the topic or would create it, else any; empty if there is none.
+     * Selects a broker group: the one that the request refers to, otherwise one that has or would create the topic,
+     * otherwise any. Returns empty if there are no broker groups.
      */
     public Optional<Group> in(RouteSource routes) {
         List<Group> groups = routes.groups();

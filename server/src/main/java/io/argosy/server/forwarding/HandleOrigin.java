@@ -7,24 +7,27 @@ import java.util.Base64;
 import java.util.Optional;
 
 /**
- * Which broker group made a handle. Clients bring them to any address; what else they say only their maker judges, and
- * whether they are whole.
+ * Extracts the issuing broker group from a receipt handle, recall handle or transaction ID. Clients may send a handle
+ * to any server, but only the issuing group validates it and interprets the rest.
  */
 public final class HandleOrigin {
 
-    /** One bit less than there is room for: what older brokers take for a time must not be negative. */
+    /**
+     * The number of distinct marks. The field's top bit stays unused, because older brokers read it as the sign of a
+     * timestamp.
+     */
     private static final int MARKS = (1 << 19) - 1;
 
     private static final int RECEIPT_BYTES = 50;
     private static final int RECEIPT_MARK_AT = 38;
-    /** Of the eight bytes there; the others are a time. */
+    /** The bit position of the mark in its 8-byte field. The lower bits are a timestamp. */
     private static final int RECEIPT_MARK_SHIFT = 44;
 
     private static final int WAITING_NAME_AT = 21;
 
     private HandleOrigin() {}
 
-    /** FNV-1a, 64 bits: stable across versions and machines. */
+    /** Returns the 64-bit FNV-1a hash of a name, which is stable across versions and machines. */
     public static long hashOf(String name) {
         long hash = 0xcbf29ce484222325L;
         for (byte b : name.getBytes(UTF_8)) {
@@ -33,12 +36,12 @@ public final class HandleOrigin {
         return hash;
     }
 
-    /** What stands for the name of a broker group in a receipt handle: never 0. */
+    /** Returns the nonzero number that identifies a broker group in receipt handles. */
     public static int mark(String brokerGroup) {
         return 1 + (int) Long.remainderUnsigned(hashOf(brokerGroup), MARKS);
     }
 
-    /** The mark in a receipt handle; 0 if it is none, or from an older broker. */
+    /** Returns the broker group mark in a receipt handle, or 0 if the handle is invalid or from an older broker. */
     static int ofReceipt(String handle) {
         return decoded(handle)
                 .filter(bytes -> bytes.length == RECEIPT_BYTES)
@@ -46,7 +49,7 @@ public final class HandleOrigin {
                 .orElse(0);
     }
 
-    /** The group's name in the handle of a message that waits: a recall handle, or the id of a transaction. */
+    /** Returns the broker group name in a recall handle or transaction ID. */
     public static Optional<String> ofWaiting(String handle) {
         return decoded(handle)
                 .filter(bytes -> bytes.length > WAITING_NAME_AT

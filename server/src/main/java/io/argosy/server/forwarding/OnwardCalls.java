@@ -33,21 +33,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Passes calls on to another broker group and their answers back. Most clients learn from a route where the brokers are
- * and go there. But push consumers in Rust receive and acknowledge at the address that they were given at their start,
- * and Java clients bring a recall to any broker that has the topic.
+ * Forwards client requests to another broker group and relays the responses. Most clients connect to the brokers listed
+ * in the route. However, Rust push consumers receive and acknowledge at their bootstrap address, and Java clients send
+ * a recall to any broker that has the topic.
  *
- * <p>A replica that does not answer is followed by the next one. That may repeat a call: brokers know repeated
- * messages, receives and acknowledgements.
+ * <p>If a replica does not respond, the next one is tried. This can duplicate a request, which is safe because brokers
+ * deduplicate sends, receives and acknowledgements.
  */
 public final class OnwardCalls implements AutoCloseable {
 
-    /** The maximum number of calls in flight, each of which may hold one message. Route lookups have as many again. */
+    /**
+     * The maximum number of forwarded calls in flight, each of which may hold one message. Route lookups have a
+     * separate limit of the same size.
+     */
     private static final int IN_FLIGHT_MAX = 2000;
 
     private static final int ANSWER_BYTES_MAX = 8 << 20;
 
-    /** Of the time that is left, what one replica gets if there is another answer than that of a broker. */
+    /** When a local fallback exists, each replica gets the remaining time divided by this number. */
     private static final int TRY_PARTS = 3;
 
     private static final Executor AFTER_A_PAUSE = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run);
@@ -61,7 +64,7 @@ public final class OnwardCalls implements AutoCloseable {
 
     private final ByteBudget routeSlots = new ByteBudget(IN_FLIGHT_MAX, 0);
 
-    /** @param tls by which other servers know this one */
+    /** @param tls the TLS identity with which this server connects to other servers */
     public OnwardCalls(ServerTls tls, LongSupplier nanoClock) {
         this.tls = tls;
         this.nanoClock = nanoClock;
@@ -70,7 +73,7 @@ public final class OnwardCalls implements AutoCloseable {
         }
     }
 
-    /** @param group whose leader is tried first, then those of its replicas that answer */
+    /** Forwards a call to a broker group, trying the leader first and then the other connected replicas. */
     public void pass(IncomingCall call, Group group) {
         if (!slotsOf(call).take(1)) {
             refuse(
@@ -84,18 +87,21 @@ public final class OnwardCalls implements AutoCloseable {
     }
 
     /**
-     * For calls that this server can answer as well, though not as exactly. No replica gets all of the time.
+     * Forwards a call that this server could also respond to, though less accurately. Each replica gets only part of
+     * the remaining time.
      *
-     * @param otherwise answers the call if no replica does, or too many calls are under way; from any thread
+     * @param otherwise handles the call locally if no replica responds or too many calls are in flight; runs on any
+     *     thread
      */
     public void pass(IncomingCall call, Group group, Runnable otherwise) {
         pass(call, group, otherwise, true);
     }
 
     /**
-     * For calls that this server can do as well, and that must not be done twice because a replica is slow.
+     * Forwards a call that this server could also execute, but that must not run twice just because a replica is slow.
      *
-     * @param otherwise does the call if no replica can be reached, or too many calls are under way; from any thread
+     * @param otherwise handles the call locally if no replica is reachable or too many calls are in flight; runs on any
+     *     thread
      */
     public void passPatiently(IncomingCall call, Group group, Runnable otherwise) {
         pass(call, group, otherwise, false);
@@ -115,7 +121,7 @@ public final class OnwardCalls implements AutoCloseable {
                 .shareOf(route ? routeSlots : slots, call.identity().user());
     }
 
-    /** After a pause: Rust clients try again after a millisecond. */
+    /** Rejects a call after a one-second delay, because Rust clients retry after only a millisecond. */
     public static void refuse(IncomingCall call, Code code, String reason) {
         AFTER_A_PAUSE.execute(() -> call.refuse(code, reason));
     }
@@ -141,14 +147,14 @@ public final class OnwardCalls implements AutoCloseable {
         channels.values().forEach(ManagedChannel::shutdownNow);
     }
 
-    /** One call on its way. */
+    /** The state of one forwarded call. */
     private final class Passing {
 
         private final IncomingCall call;
         private final Iterator<Replica> replicas;
         private final Optional<Runnable> otherwise;
 
-        /** No replica gets all of the time. */
+        /** Whether each replica gets only part of the remaining time. */
         private final boolean hurries;
 
         Passing(IncomingCall call, Iterator<Replica> replicas, Optional<Runnable> otherwise, boolean hurries) {
@@ -197,14 +203,14 @@ public final class OnwardCalls implements AutoCloseable {
     }
 
     /**
-     * Reads on only once the client has taken what came before, and there is memory for the longest message: how long
-     * the next one is shows when it is here.
+     * Relays the responses of a forwarded call. It requests the next response only after the client has read the
+     * previous one and memory for a maximum-size message is reserved, since the size is unknown in advance.
      */
     private static final class Answers extends ClientCall.Listener<ByteString> {
 
         private final Passing passing;
         private final ClientCall<ByteString, ByteString> onward;
-        // Guarded by this: the client's connection and the broker's have threads of their own.
+        // Guarded by this, because the client connection and the broker connection run on different threads.
         private boolean answered;
         private boolean waiting;
         private boolean closed;

@@ -1,4 +1,7 @@
-/** Calls that another broker group must answer: which one it is, and the way there and back. */
+/**
+ * Forwarding of client requests to another broker group. {@link Destination} selects the group, and {@link OnwardCalls}
+ * forwards the request and relays the responses.
+ */
 @NullMarked
 package io.argosy.server.forwarding;
 

@@ -11,11 +11,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Accepts connections no faster than they are checked: each has a file descriptor by then, and a thousand that come at
- * once would take those of the log.
+ * Throttles accepting connections to the rate at which they are checked against the connection limit. Each accepted
+ * connection holds a file descriptor, so a burst could use up the descriptors that the log needs.
  *
- * <p>For maintainers. Netty asks an allocator of buffers how many connections it may accept at a time; gRPC gives no
- * other way to its listening socket. Everything happens on the thread that accepts, but for the end of a pause.
+ * <p>This class is a buffer allocator because Netty asks the allocator how many connections to accept at a time, and
+ * gRPC offers no other access to its listening socket. It runs on the accept thread, except for the timer that ends a
+ * pause.
  */
 final class AcceptPace implements RecvByteBufAllocator {
 
@@ -23,12 +24,15 @@ final class AcceptPace implements RecvByteBufAllocator {
 
     private static final Executor PAUSE = CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS, Runnable::run);
 
-    /** A connection that broke off before it was checked must not keep others out. */
+    /**
+     * The maximum number of consecutive pauses, so that a connection that closed before its check cannot block
+     * accepting forever.
+     */
     private static final int PAUSES_MAX = 100;
 
     private final LongSupplier lookedAt;
 
-    /** @param lookedAt how many connections have been checked */
+    /** @param lookedAt supplies the number of connections checked so far */
     AcceptPace(LongSupplier lookedAt) {
         this.lookedAt = lookedAt;
     }

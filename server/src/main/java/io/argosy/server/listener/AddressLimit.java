@@ -9,10 +9,7 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * How many connections may come from one address, so that a single machine does not take the places of all others. Any
- * thread.
- */
+/** Limits the connections per client IP address, so that one machine cannot use up all connections. Thread-safe. */
 final class AddressLimit {
 
     private static final Logger log = LoggerFactory.getLogger(AddressLimit.class);
@@ -27,14 +24,14 @@ final class AddressLimit {
     private long loggedNanos;
     private long refusedSinceLine;
 
-    /** @param max 0 for any number */
+    /** @param max the maximum number of connections per address, or 0 for no limit */
     AddressLimit(int max, LongSupplier nanoClock) {
         this.max = max;
         this.nanoClock = nanoClock;
         this.loggedNanos = nanoClock.getAsLong() - LOG_NANOS;
     }
 
-    /** Whether another connection may come from there; then it counts until {@link #closed}. */
+    /** Returns whether the address may open another connection, and if so counts it until {@link #closed} is called. */
     synchronized boolean opened(SocketAddress client) {
         if (max == 0) {
             return true;
@@ -52,7 +49,7 @@ final class AddressLimit {
         open.computeIfPresent(machine(client), (machine, count) -> count == 1 ? null : count - 1);
     }
 
-    /** For the client. */
+    /** Returns the error message for a rejected client. */
     String reason() {
         return "this server accepts at most " + max
                 + " connections from one address (client.connectionsPerAddress), and yours has reached that"

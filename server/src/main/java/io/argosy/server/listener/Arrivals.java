@@ -8,8 +8,8 @@ import io.grpc.ServerInterceptor;
 import java.time.InstantSource;
 
 /**
- * Puts among the headers of a call when it came. What a client signs is judged by that, however long its stream goes
- * on. What a client itself says there does not count.
+ * Adds the arrival time to the headers of each call, replacing any value that the client sent. Request signatures are
+ * validated against this time, however long the stream stays open.
  */
 public final class Arrivals implements ServerInterceptor {
 

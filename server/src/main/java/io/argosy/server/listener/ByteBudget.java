@@ -27,7 +27,7 @@ public final class ByteBudget {
 
     private final Pool pool;
     private final boolean isShare;
-    /** The bytes that were taken through this share. */
+    /** The bytes currently reserved through this share. */
     private final AtomicLong held = new AtomicLong();
     /** The number of reservations that wait through this share; guarded by {@code pool.waiting}. */
     private int waitingHere;
@@ -38,7 +38,7 @@ public final class ByteBudget {
         final int waitingMax;
         final AtomicLong taken = new AtomicLong();
         final Map<String, ByteBudget> ofUsers = new ConcurrentHashMap<>();
-        /** In order of arrival; guarded by itself. */
+        /** The waiting reservations in arrival order. Guarded by the set itself. */
         final Set<Waiting> waiting = new LinkedHashSet<>();
 
         volatile boolean anythingWaits;
@@ -59,15 +59,15 @@ public final class ByteBudget {
         this.isShare = isShare;
     }
 
-    /** Creates a share for one caller, such as a connection. Bytes must be given back to the share that took them. */
+    /** Creates a share for one caller, such as a connection. Bytes must be released to the share that reserved them. */
     public ByteBudget newShare() {
         return new ByteBudget(pool, true);
     }
 
     /**
-     * Returns the share of a user. Shares are kept, so the user must be authenticated.
+     * Returns the share of a user. Shares are never removed, so the user must be authenticated.
      *
-     * @param user empty for a caller without a user, which gets this object
+     * @param user the user name, or empty to get this object itself
      */
     public ByteBudget of(String user) {
         if (user.isEmpty()) {
@@ -78,10 +78,10 @@ public final class ByteBudget {
     }
 
     /**
-     * Takes all of the bytes or none. A reservation that is larger than the limit fits while nothing else is taken, and
-     * one that is larger than a share fits while the share is empty.
+     * Reserves all of the bytes or none. A reservation larger than the limit succeeds if the pool is empty, and one
+     * larger than a share succeeds if the share is empty.
      *
-     * @return whether the bytes are taken; the caller must then {@link #giveBack} them once
+     * @return whether the bytes were reserved; if so, the caller must release them once with {@link #giveBack}
      */
     public boolean take(long bytes) {
         long now;
@@ -104,10 +104,10 @@ public final class ByteBudget {
     }
 
     /**
-     * Takes bytes that flow control cannot hold back. They may exceed the ordinary limits by a quarter, which a
+     * Reserves bytes that flow control cannot hold back. They may exceed the normal limits by a quarter, which a
      * well-behaved caller never needs.
      *
-     * @return false if the caller must be cut off
+     * @return false if even that limit is exceeded and the call must be aborted
      */
     boolean takeUnsolicited(long bytes) {
         long tolerated = pool.max + pool.max / 4;
@@ -118,7 +118,7 @@ public final class ByteBudget {
         return true;
     }
 
-    /** Counts bytes that are in memory already. Other callers wait until these are given back. */
+    /** Reserves bytes regardless of the limit, because they are already in memory. */
     public void takeAnyway(long bytes) {
         pool.taken.addAndGet(bytes);
         addHeld(bytes);
@@ -148,7 +148,10 @@ public final class ByteBudget {
         return exceedsShare(1, pool.taken.get());
     }
 
-    /** Returns a fair part of the free space. The part shrinks with the free space, but not below a small size. */
+    /**
+     * Returns a fair portion of the free space, at most {@code wanted}. The portion never shrinks below
+     * {@link #SMALL_BYTES_MAX}.
+     */
     public long share(long wanted, int parts) {
         return Math.max(Math.min(wanted, SMALL_BYTES_MAX), Math.min(wanted, (pool.max - pool.taken.get()) / parts));
     }
@@ -164,12 +167,12 @@ public final class ByteBudget {
     }
 
     /**
-     * Takes the bytes as soon as they fit. Reservations are admitted in order of arrival, skipping those that do not fit
-     * yet. The places in the queue are shared in the same way as the bytes.
+     * Reserves the bytes as soon as they fit. Reservations are admitted in arrival order, skipping those that do not
+     * fit yet. The slots of the wait queue are divided among shares in the same way as the bytes.
      *
-     * @param admitted runs once the bytes are taken, perhaps before this method returns, on the thread that freed the
-     *     space; must not block
-     * @return empty if too many reservations wait already
+     * @param admitted runs once the bytes are reserved, possibly before this method returns, on the thread that freed
+     *     the space; must not block
+     * @return the pending reservation, or empty if the wait queue is full
      */
     public Optional<Waiting> await(long bytes, Runnable admitted) {
         Waiting last = new Waiting(bytes, admitted);
@@ -182,7 +185,7 @@ public final class ByteBudget {
             waitingHere++;
             pool.anythingWaits = true;
         }
-        admit(); // Space may have become free since the caller looked.
+        admit(); // Space may have been freed since the caller last checked.
         return Optional.of(last);
     }
 
@@ -218,7 +221,9 @@ public final class ByteBudget {
             return fits;
         }
 
-        /** @return false if it is too late: the bytes are taken, and the action runs or has run */
+        /**
+         * Cancels this reservation. Returns false if it was already admitted, in which case its action runs or has run.
+         */
         public boolean giveUp() {
             synchronized (pool.waiting) {
                 boolean waited = pool.waiting.remove(this);

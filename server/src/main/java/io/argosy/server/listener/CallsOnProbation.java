@@ -4,21 +4,21 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * The calls whose request has not fully arrived and is not charged to any caller, on all connections of a server. Their
- * callers are unauthenticated or have used up their share of the request memory.
+ * Limits, across all connections, the calls that are on probation: their request is incomplete and is not charged to
+ * any caller, because the caller is unauthenticated or has used up its share of the request memory.
  *
- * <p>When there are too many, the oldest call is aborted, not the newest. A genuine request arrives within a moment of
- * its headers, so stalled calls cannot keep it out. Thread-safe.
+ * <p>When there are too many, the oldest call is aborted. A genuine request arrives right after its headers, so stalled
+ * calls cannot block it. Thread-safe.
  */
 final class CallsOnProbation {
 
-    /** Each call can hold one flow-control window, so that all together hold 8 MiB. */
+    /** The maximum number of calls on probation. Each can buffer one flow-control window, 8 MiB in total. */
     static final int CALLS_MAX = 128;
 
     /** The action that aborts each call, oldest first; guarded by this. */
     private final Set<Runnable> aborts = new LinkedHashSet<>();
 
-    /** @param abort ends the call and identifies it; runs on any thread */
+    /** @param abort the action that aborts the call, which also serves as its key; runs on any thread */
     void add(Runnable abort) {
         Runnable oldest;
         synchronized (this) {

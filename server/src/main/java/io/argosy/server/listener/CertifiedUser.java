@@ -7,9 +7,9 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 
 /**
- * Puts the user of a client's certificate among the headers of its calls. What a client itself says there does not
- * count; another server of the cluster says it for its clients. The same holds for the word that a call was passed on.
- * That a client is on another machine counts whoever says it.
+ * Adds the user from the client's TLS certificate to the headers of each call. The user and forwarding headers are
+ * trusted only from another server of the cluster, and are removed from other callers' requests. The header that marks
+ * a client as remote is accepted from anyone.
  */
 final class CertifiedUser implements ServerInterceptor {
 
@@ -25,7 +25,7 @@ final class CertifiedUser implements ServerInterceptor {
                 headers.put(ClientHeaders.CERTIFIED_MILLIS, connection.userSinceMillis());
             }
         }
-        // A server that passes a call on, and does not say where its client is, has an older program.
+        // Older servers forward calls without saying whether the client is remote, so assume that it is.
         if (connection.isFromElsewhere()
                 || (headers.containsKey(ClientHeaders.PASSED_ON) && !headers.containsKey(ClientHeaders.ELSEWHERE))) {
             headers.put(ClientHeaders.ELSEWHERE, Boolean.toString(true));

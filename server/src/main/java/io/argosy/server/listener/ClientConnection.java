@@ -15,12 +15,15 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** One connection of a client, from the end of its handshake to its end; compared by identity. */
+/** The state of one client connection, from the completed handshake until it closes. Compared by identity. */
 public final class ClientConnection {
 
     static final Attributes.Key<ClientConnection> KEY = Attributes.Key.create("argosy-client-connection");
 
-    /** Longer than the handler of any stream takes to tell an unauthenticated caller why it is rejected. */
+    /**
+     * The maximum lifetime of an unauthenticated stream. It is long enough for any handler to send the reason for the
+     * rejection.
+     */
     private static final Duration UNAUTHENTICATED_STREAM_MAX = Duration.ofSeconds(40);
 
     private final ClientLimits limits;
@@ -41,7 +44,10 @@ public final class ClientConnection {
     private volatile boolean maybeServer;
     private volatile boolean encrypted;
 
-    /** @param gate null without HTTP/2: then requests are counted before they become calls */
+    /**
+     * @param gate the HTTP/2 flow controller, or null for a remoting connection, which limits requests before they
+     *     become calls
+     */
     ClientConnection(ClientLimits limits, @Nullable RequestGate gate) {
         this(limits, gate, () -> {});
     }
@@ -57,9 +63,9 @@ public final class ClientConnection {
     }
 
     /**
-     * The connection that a call came on.
+     * Returns the connection on which a call arrived.
      *
-     * @throws IllegalStateException if the listener was not made by {@link ClientPort}
+     * @throws IllegalStateException if the listener was not created by {@link ClientPort}
      */
     public static ClientConnection of(ServerCall<?, ?> call) {
         ClientConnection connection = call.getAttributes().get(KEY);
@@ -69,24 +75,27 @@ public final class ClientConnection {
         return connection;
     }
 
-    /** Where it comes from, {@code host:port}. */
+    /** Returns the client's address as {@code host:port}. */
     public String address() {
         return address;
     }
 
-    /** Whether it comes from another machine. */
+    /** Returns whether the client is on another machine. */
     public boolean isFromElsewhere() {
         return elsewhere;
     }
 
-    /** A program that connects to an address of its own machine comes from that address. */
+    /**
+     * Returns whether a client is on another machine. A local client connects from loopback or from the server's own
+     * address.
+     */
     static boolean isElsewhere(@Nullable SocketAddress client, @Nullable SocketAddress server) {
         return !(client instanceof InetSocketAddress from
                 && server instanceof InetSocketAddress to
                 && (from.getAddress().isLoopbackAddress() || from.getAddress().equals(to.getAddress())));
     }
 
-    /** For calls that come another way than over HTTP/2. */
+    /** Returns gRPC call attributes for calls that do not arrive over HTTP/2. */
     public Attributes attributes(SocketAddress client) {
         return Attributes.newBuilder()
                 .set(KEY, this)
@@ -94,29 +103,30 @@ public final class ClientConnection {
                 .build();
     }
 
-    /** The user that its certificate stands for; empty if it has shown none. */
+    /** Returns the user named in the client certificate, or an empty string if the client presented none. */
     public String user() {
         return user;
     }
 
-    /** When that certificate was made. */
+    /** Returns when the client certificate was issued, in epoch milliseconds. */
     public long userSinceMillis() {
         return userSinceMillis;
     }
 
-    /** Whether another server of the cluster passes on calls of its clients. */
+    /** Returns whether the peer is another server of the cluster, which forwards its clients' calls. */
     boolean isServer() {
         return server;
     }
 
     /**
-     * The same; also if servers cannot be told from clients that speak TLS, because this port asks for no certificates.
+     * Like {@link #isServer}, but also true for any TLS peer if this port requests no certificates and so cannot
+     * identify servers.
      */
     boolean isMaybeServer() {
         return maybeServer;
     }
 
-    /** Whether the client speaks TLS. */
+    /** Returns whether the connection uses TLS. */
     public boolean encrypted() {
         return encrypted;
     }
@@ -128,7 +138,7 @@ public final class ClientConnection {
                 || (connection != null && connection.encrypted);
     }
 
-    /** Of a client that speaks TLS. */
+    /** Records the peer's identity after the TLS handshake. */
     void identify(String whose, long sinceMillis, boolean isServer, boolean isMaybeServer) {
         encrypted = true;
         user = whose;
@@ -137,26 +147,30 @@ public final class ClientConnection {
         maybeServer = isMaybeServer;
     }
 
-    /** Of all clients of the server. */
+    /** Returns the limits that all clients of this server share. */
     public ClientLimits limits() {
         return limits;
     }
 
     /**
-     * Only while a call begins: if its one request is large, it comes when it is let in.
+     * Registers a unary request, so that a large one is read only after memory is reserved. Call this only while the
+     * call is starting.
      *
-     * @return the call's stream, for {@link #reset}
+     * @return the call's stream ID, for {@link #reset}
      */
     public int expect(LargeRequest request) {
         return gate == null ? 0 : gate.expect(request);
     }
 
-    /** Returns whether the connection speaks gRPC, and not the remoting protocol. */
+    /** Returns whether the connection uses gRPC rather than the remoting protocol. */
     public boolean isGrpc() {
         return gate != null;
     }
 
-    /** Only while a call begins: its gzip requests can expand beyond 64 KiB, at the expense of that user. */
+    /**
+     * Lets the call's gzip requests expand beyond 64 KiB, charged to the given user. Call this only while the call is
+     * starting.
+     */
     public void allowDecompression(String caller) {
         GzipRequests.admit(caller, this);
     }
@@ -170,7 +184,9 @@ public final class ClientConnection {
         return caller.isEmpty() ? shares.computeIfAbsent(budget, ByteBudget::newShare) : budget.of(caller);
     }
 
-    /** Only while a stream begins: its incomplete messages count towards the share of that user. */
+    /**
+     * Charges the stream's incomplete messages to the given user's share. Call this only while the stream is starting.
+     */
     public void chargeTo(String caller) {
         allowDecompression(caller);
         if (gate != null) {
@@ -178,7 +194,10 @@ public final class ClientConnection {
         }
     }
 
-    /** Only while a stream begins: it may last, but is {@link #putOnProbation on probation} while a message is incomplete. */
+    /**
+     * Lets the stream stay open, but puts it {@link #putOnProbation on probation} whenever a message is incomplete.
+     * Call this only while the stream is starting.
+     */
     public void expectPromptMessages() {
         allowDecompression("");
         if (gate != null) {
@@ -187,8 +206,8 @@ public final class ClientConnection {
     }
 
     /**
-     * Only while a stream begins: its caller is unauthenticated, so that no message may exceed one flow-control window,
-     * and the stream is {@link #putOnProbation on probation}.
+     * Restricts an unauthenticated stream: no message may exceed one flow-control window, and the stream is
+     * {@link #putOnProbation on probation}. Call this only while the stream is starting.
      */
     public void keepSmall() {
         if (gate != null) {
@@ -197,16 +216,16 @@ public final class ClientConnection {
     }
 
     /**
-     * Has a call aborted after the given time, or earlier if too many calls are on probation.
+     * Puts a call on probation: it is aborted after the given time, or earlier if too many calls are on probation.
      *
-     * @param stream as {@link #expect} returned it
-     * @return ends the probation. Both this method and the result run on the connection's thread
+     * @param stream the stream ID that {@link #expect} returned
+     * @return the action that ends the probation; both it and this method must run on the connection's thread
      */
     public Runnable putOnProbation(int stream, Duration time) {
         return gate == null ? () -> {} : gate.putOnProbation(stream, time);
     }
 
-    /** Breaks a call off, however much of it is still on its way; nothing happens if it is over. */
+    /** Resets a call's stream and discards any data in flight. Does nothing if the call has ended. */
     public void reset(int stream) {
         if (gate != null) {
             gate.reset(stream);
@@ -214,9 +233,10 @@ public final class ClientConnection {
     }
 
     /**
-     * Only while a call begins: it is a long stream and bounds by itself what it reads.
+     * Enlarges the flow-control window of a long-lived stream that limits its own memory use. Call this only while the
+     * call is starting.
      *
-     * @param windowBytes what its client may send ahead
+     * @param windowBytes the number of bytes that the client may send ahead
      */
     public void widen(int windowBytes) {
         if (gate == null) {
@@ -230,8 +250,8 @@ public final class ClientConnection {
     }
 
     /**
-     * Notes that a message of an authenticated caller has arrived. From the first large one on, the connection has
-     * {@link LargeFrames}, if the caller's share of the memory for them allows it. Runs on the connection's thread.
+     * Records a message from an authenticated caller. The first large message enables {@link LargeFrames} on the
+     * connection, if the caller's memory share allows it. Runs on the connection's thread.
      */
     public void received(String caller, int sizeBytes) {
         if (hasLargeFrames || sizeBytes <= RequestGate.WINDOW_BYTES) {
@@ -245,7 +265,7 @@ public final class ClientConnection {
         }
     }
 
-    /** Runs the action once when the connection has ended; at once if it has. */
+    /** Runs the action once when the connection closes, or immediately if it is already closed. */
     public void onClosed(Runnable action) {
         synchronized (whenClosed) {
             if (!closed) {

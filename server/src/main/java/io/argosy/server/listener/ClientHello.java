@@ -3,19 +3,22 @@ package io.argosy.server.listener;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 
 /**
- * The first message of a TLS handshake: version (2), random bytes (32), session id (1 + n), ciphers (2 + n),
- * compressions (1 + n), extensions.
+ * Checks a TLS ClientHello for the ALPN extension. Layout in bytes: version (2), random (32), session ID (1 + n),
+ * ciphers (2 + n), compression methods (1 + n), extensions.
  */
 final class ClientHello {
 
     private static final int VERSION_AND_RANDOM_BYTES = 34;
 
-    /** The extension with the protocols that a client speaks. */
+    /** The type number of the ALPN extension, which lists the client's application protocols. */
     private static final int PROTOCOLS = 16;
 
     private ClientHello() {}
 
-    /** @param hello read from its beginning; a broken one names them, and gRPC says what is wrong with it */
+    /**
+     * Returns whether the message has the ALPN extension. Returns true for a malformed message, so that gRPC reports
+     * the error.
+     */
     static boolean namesProtocols(ByteBuf hello) {
         ByteBuf in = hello.slice();
         try {

@@ -4,21 +4,21 @@ import io.argosy.wire.grpc.GaugeRegistry;
 import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
 
 /**
- * What all clients together may take up of one process: memory for their requests, memory for answers that they have
- * not read, and connections. Whatever comes from a client or goes to one is counted here, on each port and stream.
+ * The process-wide resource limits for clients: request memory, memory for unread responses, and connections. All
+ * client traffic on all ports and streams is accounted here.
  */
 public final class ClientLimits {
 
     /**
-     * Each budget gets this part of the heap, or of the memory outside of it if that is less. A request is
-     * in memory twice until it is stored, an answer while it is written, and other replicas pass on as much again.
+     * Each budget is the heap size, or the direct memory limit if smaller, divided by this number. A request is in
+     * memory twice until it is stored, as is a response while it is written, and other replicas forward as much again.
      */
     private static final int MEMORY_PARTS = 8;
 
-    /** Room for two of the largest requests. */
+    /** The minimum budget, which holds two requests of the maximum size. */
     private static final long BYTES_MIN = 2L * ClientPort.REQUEST_BYTES_MAX;
 
-    /** Each holds what a client may send unasked: 16 MiB together. */
+    /** The maximum number of requests waiting for memory. Each buffers one flow-control window, 16 MiB in total. */
     private static final int REQUESTS_WAITING_MAX = 256;
 
     private final ByteBudget requests;
@@ -46,15 +46,15 @@ public final class ClientLimits {
     }
 
     /**
-     * As this process has memory and file descriptors.
+     * Derives the limits from this process's memory and file descriptor limit.
      *
-     * @param connectionBytes of heap that a connection needs with what is done for it
+     * @param connectionBytes the heap needed per connection, including the work done for it
      */
     public static ClientLimits ofProcess(int connectionBytes) {
         return ofProcess(connectionBytes, 0);
     }
 
-    /** @param connectionsPerAddress that one address may have; 0 for any number */
+    /** @param connectionsPerAddress the maximum number of connections per client address, or 0 for no limit */
     public static ClientLimits ofProcess(int connectionBytes, int connectionsPerAddress) {
         long heapBytes = Runtime.getRuntime().maxMemory();
         long bytes = Math.min(heapBytes, PlatformDependent.estimateMaxDirectMemory()) / MEMORY_PARTS;
@@ -66,7 +66,7 @@ public final class ClientLimits {
                 new AddressLimit(connectionsPerAddress, System::nanoTime));
     }
 
-    /** With the given limits: for embedding and tests. */
+    /** Creates explicit limits, for embedded servers and tests. */
     public static ClientLimits of(long requestBytesMax, long answerBytesMax, int connectionsMax) {
         return new ClientLimits(
                 requestBytesMax,
@@ -75,12 +75,15 @@ public final class ClientLimits {
                 new AddressLimit(0, System::nanoTime));
     }
 
-    /** From the first bytes of a request until it is answered. */
+    /** Returns the memory budget for requests, which are charged from their first bytes until the response is sent. */
     public ByteBudget requests() {
         return requests;
     }
 
-    /** From before an answer is loaded until its client has read it. */
+    /**
+     * Returns the memory budget for responses, which are charged from before they are loaded until the client has read
+     * them.
+     */
     public ByteBudget answers() {
         return answers;
     }
@@ -123,7 +126,8 @@ public final class ClientLimits {
     }
 
     /**
-     * Gives descriptors back that the process needs for its own files; to be called every second or so, by any thread.
+     * Closes client connections if the process needs their file descriptors. Call this about once per second, from any
+     * thread.
      */
     public void look() {
         connections.look();

@@ -21,13 +21,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/** The port for clients, with the transport settings of client-plane 1. */
+/** Creates the gRPC listener for clients, with the transport settings and size limits that RocketMQ clients need. */
 public final class ClientPort {
 
-    /** Largest message body. */
+    /** The maximum size of a message body. */
     public static final int BODY_BYTES_MAX = 4 << 20;
 
-    /** Largest request that is looked into: a body with properties, names and everything else around it. */
+    /** The maximum size of a request that the server parses: a body plus properties, names and other fields. */
     public static final int REQUEST_BYTES_MAX = BODY_BYTES_MAX + (1 << 20);
 
     /** The maximum number of messages in one request. */
@@ -36,54 +36,59 @@ public final class ClientPort {
     /** The largest message that fits into the first flow-control window, which a client can send unsolicited. */
     public static final int UNSOLICITED_BYTES_MAX = RequestGate.WINDOW_BYTES - RequestGate.MESSAGE_HEADER_BYTES;
 
-    /** The time in which the request of an unauthenticated caller must arrive. */
+    /** The time limit for receiving the request of an unauthenticated caller. */
     public static final Duration UNAUTHENTICATED_REQUEST_MAX = Duration.ofSeconds(5);
 
     /**
-     * A request that is too large is let in up to this size, so that the client can be told in a status of the
-     * protocol. Beyond it, gRPC itself breaks the call off, which bounds the memory.
+     * gRPC's inbound message limit. An oversized request below this limit gets a RocketMQ error status. Above it, gRPC
+     * aborts the call, which bounds memory use.
      */
     static final int INBOUND_BYTES_MAX = 16 << 20;
 
     /**
-     * Our client pings every 10 s, C++ every 60 s without calls and Java every 300 s; gRPC's own limit would cut them
-     * off.
+     * The shortest allowed keepalive interval. The Argosy client pings every 10 s, C++ every 60 s while idle and Java
+     * every 300 s, and gRPC's default limit would disconnect them.
      */
     private static final long PERMITTED_PING_SECONDS = PeerEndpoints.PERMITTED_PING_SECONDS;
 
-    /** Finds clients whose host vanished; their connection would otherwise live for ever. */
+    /**
+     * The server's keepalive interval. Pings detect clients whose host has disappeared, whose connections would
+     * otherwise never close.
+     */
     private static final long PING_SECONDS = 60;
 
     private static final long PING_ANSWER_SECONDS = 20;
 
     /**
-     * gRPC logs each connection that breaks with its stack trace. Any program can send garbage to an open port, as
-     * often as it likes, so these loggers are off. They are held here, because a logger without a reference forgets its
-     * level.
+     * The gRPC logger that prints a stack trace for every broken connection. It is silenced because anyone can send
+     * garbage to an open port. The field keeps a strong reference, without which the logger would lose its level.
      */
     private static final Logger BROKEN_CONNECTIONS =
             Logger.getLogger("io.grpc.netty.shaded.io.grpc.netty.NettyServerTransport.connections");
 
-    /** The same for a client that leaves before it has read its answer, with a stack trace for each. */
+    /**
+     * The gRPC logger that prints a stack trace whenever a client disconnects before reading its response. It is
+     * filtered likewise.
+     */
     private static final Logger SERVER_HANDLER =
             Logger.getLogger("io.grpc.netty.shaded.io.grpc.netty.NettyServerHandler");
 
-    /** The client has left, or its message was too long. */
+    /** The HTTP/2 stream errors that are not logged: the client disconnected, or its message was too large. */
     private static final Set<Http2Error> UNTOLD = Set.of(Http2Error.STREAM_CLOSED, Http2Error.ENHANCE_YOUR_CALM);
 
     private ClientPort() {}
 
     /**
-     * A listener without services. Handlers run on network threads and must not block. There is no limit on the age
-     * of a connection: clients keep theirs for days.
+     * Returns a server builder without services. Handlers run on network threads and must not block. Connection age is
+     * unlimited, because clients keep connections for days.
      *
-     * @param limits shared by all ports for clients of one server
+     * @param limits the limits shared by all client ports of the server
      */
     public static NettyServerBuilder builder(InetSocketAddress listen, ServerTls tls, ClientLimits limits) {
         return builder(listen, tls, limits, Optional.empty());
     }
 
-    /** Limits a service that anyone may call, and that responds at once, as if every caller were unauthenticated. */
+    /** Applies the limits for unauthenticated callers to every call of a public service that responds immediately. */
     public static ServerServiceDefinition withSmallRequests(BindableService service) {
         return ServerInterceptors.intercept(service, new ServerInterceptor() {
             @Override
@@ -95,7 +100,7 @@ public final class ClientPort {
         });
     }
 
-    /** @param second what the port takes beside gRPC */
+    /** @param second an additional protocol to accept on the same port as gRPC */
     public static NettyServerBuilder builder(
             InetSocketAddress listen, ServerTls tls, ClientLimits limits, Optional<SecondProtocol> second) {
         BROKEN_CONNECTIONS.setLevel(Level.WARNING);

@@ -10,10 +10,12 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/** Tells each {@link ClientConnection} when it begins and when it ends. */
+/** Notifies each {@link ClientConnection} when its transport is ready and when it closes, and sets its TLS identity. */
 final class ConnectionFilter extends ServerTransportFilter {
 
-    /** Of {@code argosy tls init}: what it signs is valid from a day before, for clocks that are slow. */
+    /**
+     * The CA that {@code argosy tls init} creates. Its certificates are backdated by one day to tolerate slow clocks.
+     */
     private static final String OWN_AUTHORITY = "CN=Argosy";
 
     private static final Duration OWN_BACKDATED = Duration.ofDays(1);
@@ -47,11 +49,11 @@ final class ConnectionFilter extends ServerTransportFilter {
         try {
             return issued((X509Certificate) session.getPeerCertificates()[0]).toEpochMilli();
         } catch (SSLPeerUnverifiedException e) {
-            return 0; // Java's way to say that the client has shown none.
+            return 0; // This exception means that the client presented no certificate.
         }
     }
 
-    /** When the certificate was made, as far as it tells. */
+    /** Returns the best estimate of when a certificate was issued. */
     static Instant issued(X509Certificate certificate) {
         Instant validFrom = certificate.getNotBefore().toInstant();
         return certificate.getIssuerX500Principal().getName().equals(OWN_AUTHORITY)

@@ -14,22 +14,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How many connections clients may have: so many that a tenth of the process's file descriptors stays free. The log
- * needs them for its next files, and other replicas for their connections. Any thread.
+ * Limits the number of client connections so that a tenth of the process's file descriptors stays free for log segments
+ * and replica connections. Thread-safe.
  */
 final class ConnectionLimit {
 
     private static final Logger log = LoggerFactory.getLogger(ConnectionLimit.class);
 
-    /** Counting descriptors costs something; between two counts only clients' connections change much. */
+    /**
+     * The minimum interval between file descriptor counts. Counting is expensive, and little besides client connections
+     * changes in between.
+     */
     private static final long COUNT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** At most so many are told at a time why they are refused, as a part of the descriptors. */
+    /** Limits the rejected connections that stay open to receive an error message to 1/40 of the descriptor limit. */
     private static final int TOLD_PARTS = 40;
 
-    /** That are remembered to have been refused. */
+    /** The maximum number of client addresses whose last rejection is remembered. */
     private static final int MACHINES_MAX = 10_000;
 
     private final int memoryMax;
@@ -38,7 +41,7 @@ final class ConnectionLimit {
     private final AtomicLong lookedAt = new AtomicLong();
     private final AtomicInteger beingTold = new AtomicInteger();
 
-    /** Machines whose last refused connection was broken off without a word; guarded by itself. */
+    /** The addresses whose last rejected connection was closed without an error message. Guarded by the set itself. */
     private final Set<Object> brokenOff = new HashSet<>();
 
     // Guarded by this.
@@ -49,7 +52,7 @@ final class ConnectionLimit {
     private long refusedSinceLine;
     private long brokenOffSinceLine;
 
-    /** @param memoryMax how many there is memory for */
+    /** @param memoryMax the number of connections for which there is enough memory */
     ConnectionLimit(int memoryMax, Descriptors descriptors, LongSupplier nanoClock) {
         this.memoryMax = memoryMax;
         this.descriptors = descriptors;
@@ -62,12 +65,12 @@ final class ConnectionLimit {
         return connections.size();
     }
 
-    /** One has come, and it is known whether it may stay. */
+    /** Records that a new connection has been checked against the limits. */
     void checked() {
         lookedAt.incrementAndGet();
     }
 
-    /** How many have come, whether there was room for them or not. */
+    /** Returns the number of connections checked so far, including rejected ones. */
     long lookedAt() {
         return lookedAt.get();
     }
@@ -84,8 +87,8 @@ final class ConnectionLimit {
     }
 
     /**
-     * Whether there is room for another connection; then it counts until {@link #closed}. One that has had no calls for
-     * a while gives way to it: its client connects again with its next call.
+     * Returns whether a new connection is accepted, and if so counts it until {@link #closed} is called. At the limit,
+     * an idle connection is closed to make room; its client reconnects on its next call.
      */
     synchronized boolean opened(OpenConnections.Connection connection) {
         int max = max();
@@ -106,8 +109,8 @@ final class ConnectionLimit {
     }
 
     /**
-     * To be called every second or so: sees which connections are in use, and breaks some off if there are more than
-     * there may be, because files of the log need their descriptors.
+     * Updates the idle times, and closes connections above the current limit to free descriptors for log files. Call
+     * this about once per second.
      */
     synchronized void look() {
         int max = max();
@@ -140,9 +143,9 @@ final class ConnectionLimit {
     }
 
     /**
-     * Whether a refused connection may stay until it was told why; then it counts until {@link #told}. Every other one
-     * of a machine: gRPC clients that know several addresses go on to the next one only if the connection breaks before
-     * a word was said, and those that come back should learn why.
+     * Returns whether a rejected connection may stay open to receive an error message, and if so counts it until
+     * {@link #told} is called. This alternates per address: gRPC clients try their next address only if the connection
+     * closes without a response, but clients that come back should learn the reason.
      */
     boolean mayBeTold(SocketAddress client) {
         synchronized (brokenOff) {
@@ -166,7 +169,7 @@ final class ConnectionLimit {
         beingTold.decrementAndGet();
     }
 
-    /** For the client. */
+    /** Returns the error message for a rejected client. */
     String reason() {
         return "this server has reached its connection limit, " + max() + "; connect to another one or try later";
     }

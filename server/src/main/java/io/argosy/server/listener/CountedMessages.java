@@ -7,12 +7,12 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The messages of a stream. Each one takes request memory while it is incomplete, and a large one waits for that memory.
- * On the connection's thread.
+ * Charges each incomplete message of a gRPC stream to the request memory budget, and pauses the stream while a large
+ * message waits for memory. Runs on the connection's thread.
  */
 final class CountedMessages {
 
-    /** Then the call ends: its client goes on with another one. */
+    /** How long a message may wait for memory. After that the call is aborted, and the client opens a new one. */
     private static final long PATIENCE_SECONDS = 10;
 
     private static final int HEADER_BYTES = RequestGate.MESSAGE_HEADER_BYTES;
@@ -22,11 +22,11 @@ final class CountedMessages {
     private final EventExecutor thread;
     private final Call call;
 
-    /** Of the header that comes now: how much of it is here, and the length as far as it is known. */
+    /** The number of bytes of the current message header read so far. {@code length} accumulates its length field. */
     private int headerBytes;
 
     private int length;
-    /** Of the message that comes now. */
+    /** The remaining bytes of the current message. */
     private long leftBytes;
 
     private long takenBytes;
@@ -36,19 +36,22 @@ final class CountedMessages {
     private Optional<ByteBudget.Waiting> waiting = Optional.empty();
     private Optional<ScheduledFuture<?>> patience = Optional.empty();
 
-    /** What can be done with the call. */
+    /** Controls the stream whose messages are being counted. */
     interface Call {
 
-        /** @param keptBytes that are to be counted as read now */
+        /** Resumes the stream by returning the withheld bytes to its flow-control window. */
         void goOn(int keptBytes);
 
         void end();
 
-        /** Reports an incomplete message. Returns the action for its end if probation bounds it; else empty. */
+        /**
+         * Reports an incomplete message. Returns the action that ends the probation, or empty if the stream is not on
+         * probation.
+         */
         Optional<Runnable> probation();
     }
 
-    /** @param bytesMax longest message that is taken */
+    /** @param bytesMax the maximum message size */
     CountedMessages(ByteBudget budget, int bytesMax, EventExecutor thread, Call call) {
         this.budget = budget;
         this.bytesMax = bytesMax;
@@ -56,7 +59,7 @@ final class CountedMessages {
         this.call = call;
     }
 
-    /** More of the call has come. */
+    /** Processes newly received bytes of the stream. */
     void read(ByteBuf data) {
         int at = data.readerIndex();
         int end = data.writerIndex();
@@ -128,7 +131,7 @@ final class CountedMessages {
         }
     }
 
-    /** @return false if what was read does not count yet, so that the client sends no more */
+    /** Returns false if the consumed bytes must be withheld from the flow-control window, which pauses the client. */
     boolean consumed(int bytes) {
         if (waiting.isEmpty()) {
             return true;
@@ -146,7 +149,7 @@ final class CountedMessages {
         }
     }
 
-    /** The call is over, whatever has come of it. */
+    /** Releases all reservations after the call has ended for any reason. */
     void closed() {
         over = true;
         patience.ifPresent(timer -> timer.cancel(false));

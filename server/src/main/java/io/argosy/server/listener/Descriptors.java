@@ -7,17 +7,20 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** File descriptors of a process: its files and its connections. */
+/** Reports the number of open file descriptors of a process, and their limit. */
 interface Descriptors {
 
     Logger log = LoggerFactory.getLogger(Descriptors.class);
 
-    /** Takes longer the more there are. */
+    /** Returns the number of open file descriptors. The cost grows with that number. */
     long open();
 
     long max();
 
-    /** Counting needs a descriptor itself: if there is none, the last count still tells most. */
+    /**
+     * Returns a counter that falls back to its last result when counting fails, because counting itself needs a free
+     * descriptor.
+     */
     static Descriptors counted(LongSupplier open, LongSupplier max) {
         AtomicLong last = new AtomicLong();
         return new Descriptors() {
@@ -38,7 +41,7 @@ interface Descriptors {
         };
     }
 
-    /** Of this one; without a limit where the system has none. */
+    /** Returns the counter for this process. It reports no limit on non-Unix systems. */
     static Descriptors ofProcess() {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
             return counted(system::getOpenFileDescriptorCount, system::getMaxFileDescriptorCount);

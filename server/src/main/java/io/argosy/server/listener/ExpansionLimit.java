@@ -63,7 +63,10 @@ public final class ExpansionLimit {
         }
     }
 
-    /** A caller can save up one second and owe one second. A larger debt means that the clock was set back. */
+    /**
+     * Returns the caller's debt, limited to one second of credit or debt. A larger debt means that the clock was set
+     * back.
+     */
     private static long debtNanos(long paidNanos, long nowNanos) {
         long debt = paidNanos - nowNanos;
         return debt > SECOND_NANOS ? 0 : Math.max(-SECOND_NANOS, debt);

@@ -48,7 +48,7 @@ final class GzipRequests extends ServerStreamTracer.Factory implements Decompres
                 .decompressorRegistry(DecompressorRegistry.getDefaultInstance().with(gzip, true));
     }
 
-    /** Lets the requests of the call that is beginning expand at the expense of this caller. */
+    /** Lets the starting call's requests expand beyond 64 KiB, charged to the given caller. */
     static void admit(String user, ClientConnection connection) {
         CallerSlot slot = SLOT.get();
         if (slot != null) {

@@ -1,12 +1,12 @@
 package io.argosy.server.listener;
 
-/** The single request of a call, while it arrives. Both methods run on the connection's thread. */
+/** Callbacks for a unary request that is still arriving. Both methods run on the connection's thread. */
 public interface LargeRequest {
 
     /**
-     * Reports the length of a request that did not end with its first frame.
+     * Reports the size of a request that did not fit into its first frame.
      *
-     * @param letIn allows the client to send the rest; any thread, at most once
+     * @param letIn lets the client send the rest; may be run at most once, on any thread
      */
     void announced(int sizeBytes, Runnable letIn);
 

@@ -9,16 +9,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** Connections that were let in, and since when each has had no calls. Not for several threads. */
+/** Tracks the accepted connections and how long each has been idle. Not thread-safe. */
 final class OpenConnections {
 
     /** A connection without calls for this long is closed if another client wants to connect. */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** May be asked and ended by any thread. */
+    /** A client connection that any thread can query or close. */
     interface Connection {
 
-        /** Changes with each new call. */
+        /** Returns a number that changes with each new call. */
         int newestCall();
 
         boolean hasCalls();
@@ -42,7 +42,7 @@ final class OpenConnections {
 
     private final Map<Connection, Use> open = new HashMap<>();
 
-    /** As of the last look, the one that has been so for longest first. */
+    /** The connections that were idle at the last scan, longest idle first. */
     private final Deque<Connection> idle = new ArrayDeque<>();
 
     int size() {
@@ -57,7 +57,7 @@ final class OpenConnections {
         open.remove(connection);
     }
 
-    /** Checks which connections are in use. */
+    /** Scans all connections and updates their idle times. */
     void look(long nowNanos) {
         open.forEach((connection, use) -> {
             if (!use.isQuiet(connection)) {
@@ -85,7 +85,7 @@ final class OpenConnections {
         return use == null ? Long.MAX_VALUE : use.quietSinceNanos;
     }
 
-    /** Takes out one that has had no calls for a while. */
+    /** Removes and returns an idle connection, if there is one. */
     Optional<Connection> removeIdle() {
         while (true) {
             Connection next = idle.poll();
@@ -100,7 +100,7 @@ final class OpenConnections {
         }
     }
 
-    /** Takes out so many, those without calls first. */
+    /** Removes and returns the given number of connections, longest idle first. */
     List<Connection> removeQuietest(int count) {
         List<Connection> removed =
                 quietestFirst().stream().limit(Math.max(0, count)).toList();

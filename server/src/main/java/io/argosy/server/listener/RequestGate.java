@@ -17,27 +17,27 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Flow control of one connection's requests: the beginning of each may come unasked, the rest of a large one when it is
- * let in. So it is with the single messages of a stream ({@link CountedMessages}). Everything happens on the
- * connection's thread.
+ * An HTTP/2 flow controller that makes a connection's large requests wait for memory. A client can always send the
+ * start of a request, and the rest only after the request is admitted. {@link CountedMessages} does the same for each
+ * message of a stream. Runs on the connection's thread.
  *
- * <p>For maintainers. gRPC gives back a stream's window as it reads, and reads a message as fast as it comes, before
- * anyone can look at it. The first frame of a stream tells how long its first message is. For a stream that must wait,
- * what gRPC gives back is kept here, so that its client sends no more than {@link #WINDOW_BYTES}. A request that fits
- * into its first frame costs a look at its length.
+ * <p>gRPC reads a message as fast as it arrives and replenishes the window before any handler sees the message. This
+ * class reads the message size from the stream's first frame. While a stream must wait, it withholds the window
+ * updates, so the client sends at most {@link #WINDOW_BYTES}. A request that fits into its first frame costs only the
+ * size check.
  *
- * <p>A client may still send what belongs to a stream that is over, for instance because its time ran out. Netty then
- * has no stream for the frame, and wants it counted for the connection all the same.
+ * <p>A client may still send frames for a closed stream, for example after a deadline. Netty then passes a null stream,
+ * and the bytes must still count toward the connection's window.
  */
 final class RequestGate implements Http2LocalFlowController {
 
-    /** What a client may send of a request unasked: HTTP/2's own default. */
+    /** The initial stream window, which a client can send without being admitted. This is the HTTP/2 default. */
     static final int WINDOW_BYTES = 65_535;
 
-    /** Of all streams together; the connection's window is given back whatever becomes of a stream. */
+    /** The connection-level window, which is replenished regardless of the state of individual streams. */
     private static final int CONNECTION_WINDOW_BYTES = 8 << 20;
 
-    /** One byte that says whether the message is compressed, four with its length. */
+    /** The size of a gRPC message header: a compression flag (1 byte) and the length (4 bytes). */
     static final int MESSAGE_HEADER_BYTES = 5;
 
     private final Http2ConnectionHandler handler;
@@ -45,9 +45,10 @@ final class RequestGate implements Http2LocalFlowController {
     private final Http2LocalFlowController flow;
 
     /**
-     * Holds the {@link LargeRequest} of an {@link #expect expected} call until its first frame, and then
-     * {@link Arriving}. Any other call has {@link CountedMessages} from its first frame on, and before that nothing,
-     * {@link #KEPT_SMALL}, {@link #PROMPT} or the {@link ByteBudget} of its user.
+     * The stream property that holds the flow-control state. For an {@link #expect expected} unary call, it is the
+     * {@link LargeRequest} before the first frame and {@link Arriving} afterwards. For other calls, it is null,
+     * {@link #KEPT_SMALL}, {@link #PROMPT} or the user's {@link ByteBudget} before the first frame, and
+     * {@link CountedMessages} afterwards.
      */
     private final Http2Connection.PropertyKey key;
 
@@ -59,7 +60,7 @@ final class RequestGate implements Http2LocalFlowController {
 
     private volatile @Nullable ChannelHandlerContext context;
 
-    /** An expected request of which the first frame has arrived. */
+    /** A unary request whose first frame has arrived. */
     private static final class Arriving {
         final LargeRequest request;
         /** The bytes that are still to come; negative if the client has sent more than it announced. */
@@ -113,25 +114,25 @@ final class RequestGate implements Http2LocalFlowController {
         return connectionShare;
     }
 
-    /** The client has introduced itself. */
+    /** Enlarges the connection's window once the HTTP/2 handshake is complete. */
     void open() throws Http2Exception {
         flow.incrementWindowSize(connection.connectionStream(), CONNECTION_WINDOW_BYTES - WINDOW_BYTES);
     }
 
-    /** The request of the call that is beginning. */
+    /** Registers the unary request of the starting call and returns its stream ID. */
     int expect(LargeRequest request) {
         Http2Stream stream = newest();
         stream.setProperty(key, request);
         return stream.id();
     }
 
-    /** The call that is beginning ends with a message that is longer than what a client may send unasked. */
+    /** Puts the starting call on probation, and aborts it if a message exceeds the initial window. */
     void keepSmall(Duration lifetime) {
         newest().setProperty(key, KEPT_SMALL);
         var unused = putOnProbation(newest(), lifetime);
     }
 
-    /** Charges the incomplete messages of the call that is beginning to the given share. */
+    /** Charges the incomplete messages of the starting call to the given share. */
     void chargeTo(ByteBudget share) {
         newest().setProperty(key, share);
     }
@@ -158,7 +159,9 @@ final class RequestGate implements Http2LocalFlowController {
         return end;
     }
 
-    /** Ends a call as if its client had broken the protocol, so that the call's handler is notified. Any thread. */
+    /**
+     * Aborts a call with an HTTP/2 stream error, so that the call's handler is notified. Can be called on any thread.
+     */
     private void abort(Http2Stream stream, String reason) {
         ChannelHandlerContext current = context();
         current.executor().execute(() -> {
@@ -180,7 +183,8 @@ final class RequestGate implements Http2LocalFlowController {
     }
 
     /**
-     * The call that is beginning goes on for long, and bounds what it reads itself. One that is kept small stays so.
+     * Enlarges the window of the starting call, which must limit its own memory use. Has no effect after
+     * {@link #keepSmall}.
      */
     void widen(int windowBytes) throws Http2Exception {
         if (newest().getProperty(key) != KEPT_SMALL) {
@@ -227,7 +231,7 @@ final class RequestGate implements Http2LocalFlowController {
 
     private void firstFrame(Http2Stream stream, LargeRequest request, ByteBuf data, boolean endOfStream) {
         int sizeBytes = data.readableBytes() < MESSAGE_HEADER_BYTES
-                ? ClientPort.REQUEST_BYTES_MAX // No client begins like that.
+                ? ClientPort.REQUEST_BYTES_MAX // Real clients never split the header, so assume the maximum size.
                 : (int) Math.min(Integer.MAX_VALUE, data.getUnsignedInt(data.readerIndex() + 1));
         Arriving arriving = new Arriving(request, (long) MESSAGE_HEADER_BYTES + sizeBytes);
         stream.setProperty(key, arriving);
@@ -238,7 +242,10 @@ final class RequestGate implements Http2LocalFlowController {
         }
     }
 
-    /** No memory is reserved for a second request, which gRPC would read whatever its size. */
+    /**
+     * Counts received bytes and stops the stream if they exceed the announced size. gRPC would otherwise read a second
+     * request of any size, for which no memory is reserved.
+     */
     private static void arrived(Arriving arriving, int bytes) {
         boolean wasWithin = arriving.missingBytes >= 0;
         arriving.missingBytes -= bytes;
@@ -291,12 +298,12 @@ final class RequestGate implements Http2LocalFlowController {
             return;
         }
         arriving.admitted = true;
-        // While a connection ends, its streams are still listed after they have closed.
+        // While a connection is closing, its closed streams are still listed.
         if (connection.stream(stream.id()) != stream || stream.state() == Http2Stream.State.CLOSED) {
-            return; // The client is gone.
+            return; // The client has disconnected.
         }
         try {
-            // All of it at once: the client need not wait for more on its way.
+            // Open the window for the whole request, so that the client needs no further window updates.
             flow.incrementWindowSize(stream, sizeBytes);
             flow.consumeBytes(stream, arriving.keptBytes);
             current.flush();
@@ -318,7 +325,7 @@ final class RequestGate implements Http2LocalFlowController {
         return flow.consumeBytes(stream, bytes);
     }
 
-    // ---- as it is ----
+    // ---- delegated unchanged ----
 
     @Override
     public void channelHandlerContext(ChannelHandlerContext newContext) throws Http2Exception {

@@ -4,20 +4,20 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import java.util.Optional;
 
 /**
- * A protocol beside gRPC on the port for clients. Its connections begin with a zero byte, those with TLS after the
- * handshake.
+ * A protocol that shares the client port with gRPC, such as RocketMQ remoting. Its connections start with a zero byte,
+ * which follows the handshake if TLS is used.
  */
 public interface SecondProtocol {
 
-    /** Handles one connection from its first byte on, as the last one in its pipeline. */
+    /** Handles one connection from its first byte, as the last handler in the Netty pipeline. */
     interface Handler extends ChannelHandler {
 
-        /** Changes with each new call. */
+        /** Returns a number that changes with each new call. */
         int newestCall();
 
         boolean hasCalls();
     }
 
-    /** @param refusal what every request is answered; empty if the client is welcome */
+    /** @param refusal the error with which to reject every request, or empty if the connection is accepted */
     Handler handler(ClientConnection connection, Optional<String> refusal);
 }

@@ -28,7 +28,7 @@ import javax.net.ssl.SSLSession;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a listener shows to clients that speak TLS, and what it asks of them. */
+/** The TLS configuration of the client port: the server certificate, its reloading, and client authentication. */
 public final class ServerTls {
 
     private static final Logger log = LoggerFactory.getLogger(ServerTls.class);
@@ -41,19 +41,25 @@ public final class ServerTls {
     private volatile Shown shown;
     private List<String> read;
 
-    /** Why the files could not be used when they were last looked at; empty if there was nothing wrong. */
+    /** The error from the last attempt to reload the files, or empty if it succeeded. */
     private String problem = "";
 
-    /** At the latest, so that there is time to mend what keeps a certificate from being replaced. */
+    /**
+     * The maximum time before expiry at which a certificate becomes due for renewal. It leaves time to fix a failing
+     * renewal.
+     */
     private static final Duration RENEWED_BEFORE = Duration.ofDays(14);
 
-    /** Of a certificate's life: tools that replace short ones do so earlier. */
+    /**
+     * A short-lived certificate is due for renewal when its lifetime divided by this number remains. Renewal tools act
+     * before that.
+     */
     private static final int LAST_PART = 5;
 
     /**
-     * Both of the certificate that is first.
+     * The active TLS context. Both times are the earliest in the certificate chain.
      *
-     * @param renew when it should have been replaced
+     * @param renew when the certificate is due for renewal
      */
     private record Shown(SslContext context, Instant end, Instant renew) {}
 
@@ -66,12 +72,12 @@ public final class ServerTls {
     }
 
     /**
-     * With the user's certificate, else with one that is made now. Java, Go, C++ and C# clients speak TLS unless told
-     * otherwise, and check no certificate; Python and Node.js do.
+     * Uses the configured certificate, or generates a self-signed one. The Java, Go, C++ and C# clients use TLS by
+     * default and do not verify the certificate; the Python and Node.js clients verify it.
      *
-     * @param peers what other servers know this one by
-     * @param name in a certificate that is made
-     * @throws IOException if a file cannot be read or used, with the reason
+     * @param peers the TLS identity of this server toward other servers
+     * @param name the subject name of a generated certificate
+     * @throws IOException if a certificate or key file is unreadable or invalid
      */
     public static ServerTls of(Encryption encryption, PeerTls peers, String name, Instant now, SecureRandom random)
             throws IOException {
@@ -86,9 +92,9 @@ public final class ServerTls {
     }
 
     /**
-     * Of a server that is alone.
+     * Creates the TLS configuration of a standalone server.
      *
-     * @throws IOException if this JVM has no TLS with ALPN
+     * @throws IOException if this JVM does not support TLS with ALPN
      */
     public static ServerTls of(SelfSignedCertificate certificate) throws IOException {
         SecureRandom random = new SecureRandom();
@@ -97,7 +103,8 @@ public final class ServerTls {
     }
 
     /**
-     * Takes files that have changed. If they cannot be used, those before still count. To be called every second or so.
+     * Reloads the certificate files if they have changed, and keeps the previous ones if the new ones are invalid. Call
+     * this about once per second.
      */
     public synchronized void look() {
         try {
@@ -116,7 +123,7 @@ public final class ServerTls {
         }
     }
 
-    /** Certificate, key and authority, as many of them as there are. */
+    /** Reads the certificate, key and CA files that are configured, in that order. */
     private List<String> read() throws IOException {
         List<String> texts = new ArrayList<>();
         if (encryption.files().isPresent()) {
@@ -161,17 +168,17 @@ public final class ServerTls {
         return end.minus(lastPart.compareTo(RENEWED_BEFORE) < 0 ? lastPart : RENEWED_BEFORE);
     }
 
-    /** For a connection that begins now. */
+    /** Returns the TLS context for a new connection. */
     SslContext context() {
         return shown.context;
     }
 
-    /** Whether clients without TLS are refused. */
+    /** Returns whether plaintext connections are rejected. */
     boolean isRequired() {
         return encryption.clients() == TlsUse.REQUIRED;
     }
 
-    /** For operators. */
+    /** Returns the TLS status for the admin API. */
     public EncryptionInfo describe(Instant now) {
         return EncryptionInfo.newBuilder()
                 .setPeersRequired(encryption.peers() == TlsUse.REQUIRED)
@@ -197,22 +204,25 @@ public final class ServerTls {
         return Duration.between(now, then).toSeconds();
     }
 
-    /** The user that the client's certificate stands for; empty if it has shown none. */
+    /** Returns the user named in the client certificate, or empty if the client presented none. */
     Optional<String> user(SSLSession session) {
         return encryption.authority().isPresent() ? peers.user(session) : Optional.empty();
     }
 
-    /** Otherwise servers of the cluster show none either. */
+    /**
+     * Returns whether the port requests client certificates. If it does not, other servers cannot present theirs
+     * either.
+     */
     boolean asksForCertificates() {
         return encryption.authority().isPresent();
     }
 
-    /** Whether another server of the cluster has connected, to pass on calls of its clients. */
+    /** Returns whether the peer is another server of the cluster, which forwards its clients' calls. */
     boolean isServer(SSLSession session) {
         return encryption.authority().isPresent() && peers.isServer(session);
     }
 
-    /** Makes a channel to another server's port for clients speak TLS. */
+    /** Configures TLS on a channel to another server's client port. */
     public void passOn(NettyChannelBuilder channel) {
         peers.onClientPort(channel);
     }

@@ -23,7 +23,10 @@ import java.util.Optional;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/** Clients with TLS and without on one port. A connection beyond the limit is told so and goes no further. */
+/**
+ * Detects whether a new client connection uses TLS or plaintext, and gRPC or remoting, and installs the matching
+ * handlers. It also rejects connections that exceed the limits.
+ */
 final class TlsOrPlaintext implements InternalProtocolNegotiator.ProtocolNegotiator {
 
     private static final String TLS_ONLY =
@@ -35,7 +38,7 @@ final class TlsOrPlaintext implements InternalProtocolNegotiator.ProtocolNegotia
     private final InternalProtocolNegotiator.ProtocolNegotiator plaintext =
             InternalProtocolNegotiators.serverPlaintext();
 
-    /** @param second for clients that speak no gRPC */
+    /** @param second the protocol for clients that do not use gRPC */
     TlsOrPlaintext(ServerTls shown, ClientLimits limits, Optional<SecondProtocol> second) {
         this.shown = shown;
         this.limits = limits;
@@ -90,7 +93,7 @@ final class TlsOrPlaintext implements InternalProtocolNegotiator.ProtocolNegotia
 
         private final GrpcHttp2ConnectionHandler grpcHandler;
 
-        /** Empty if the connection is welcome. */
+        /** The reason why the connection is rejected, or empty if it is accepted. */
         private Optional<String> refusal = Optional.empty();
 
         private @Nullable Guest guest;
@@ -156,7 +159,7 @@ final class TlsOrPlaintext implements InternalProtocolNegotiator.ProtocolNegotia
             return true;
         }
 
-        /** gRPC's handler would wait for HTTP/2. */
+        /** Replaces gRPC's handlers, which would wait for HTTP/2, with the handler of the second protocol. */
         private ClientConnection takeFrames(ChannelHandlerContext channel, Optional<String> reason) {
             ChannelPipeline pipeline = channel.pipeline();
             while (pipeline.last() != channel.handler()) {
@@ -174,7 +177,10 @@ final class TlsOrPlaintext implements InternalProtocolNegotiator.ProtocolNegotia
             return connection;
         }
 
-        /** Clients that speak gRPC over TLS name their protocol; those of frames name none. */
+        /**
+         * Selects the protocol of a TLS connection from its ClientHello: gRPC clients send ALPN, and remoting clients
+         * do not.
+         */
         private final class HelloLook extends SslClientHelloHandler<Boolean> {
 
             private final InternalProtocolNegotiator.ProtocolNegotiator grpcWay;

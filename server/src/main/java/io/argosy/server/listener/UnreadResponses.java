@@ -11,10 +11,12 @@ public final class UnreadResponses {
     /** The memory of an open stream. */
     public static final int STREAM_BYTES = 4 << 10;
 
-    /** The number that a connection can always have, so that a client that reads does not suffer from others. */
+    /**
+     * The number of unread responses that a connection may always have, so that slow clients do not affect the others.
+     */
     private static final int ALWAYS_ALLOWED = 16;
 
-    /** The streams of all connections. */
+    /** The memory budget for the ended streams of all connections. */
     private final ByteBudget all;
 
     private final AtomicInteger own = new AtomicInteger();
@@ -33,7 +35,10 @@ public final class UnreadResponses {
         all.giveBack(STREAM_BYTES);
     }
 
-    /** Returns whether new calls of the connection must fail without a response body, which would be unread too. */
+    /**
+     * Returns whether the connection's new calls must fail without a response body, which would only add to the unread
+     * responses.
+     */
     public boolean areTooMany() {
         return own.get() > ALWAYS_ALLOWED && all.isFull();
     }

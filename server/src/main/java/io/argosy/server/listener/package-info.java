@@ -1,6 +1,7 @@
 /**
- * The port for clients: TLS or plaintext by the first byte of each connection, and the limits that official clients
- * need. Knows no service.
+ * The network listener for clients. {@link ClientPort} creates it, {@link ServerTls} configures its TLS, and
+ * {@link ClientLimits} bounds its connections and memory. The first byte of a connection selects TLS or plaintext. The
+ * package is independent of the services it carries, and its handlers run on network threads and must not block.
  */
 @NullMarked
 package io.argosy.server.listener;

@@ -9,18 +9,18 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Makes the JDK's web servers, with limits for connections and threads. */
+/** Creates JDK HTTP servers with limits on connections and threads. */
 public final class HttpServers {
 
-    /** Of strangers too. */
+    /** The maximum number of connections, including unauthenticated ones. */
     static final int CONNECTIONS_MAX = 200;
 
-    /** A connection that asks nothing, or does not come to the end of its question. */
+    /** The timeout for an idle connection or an incomplete request. */
     private static final int SILENT_SECONDS_MAX = 10;
 
     /**
-     * The only way to tell the JDK's server. It reads them when the first one starts, and they hold for all servers of
-     * the process; what a user has set counts.
+     * The system properties that set these limits, which is the only way the JDK offers. They are read when the first
+     * server starts and apply to the whole process. Values set by the user take precedence.
      */
     private static final Map<String, Integer> LIMITS = Map.of(
             "jdk.httpserver.maxConnections", CONNECTIONS_MAX,
@@ -30,16 +30,17 @@ public final class HttpServers {
     private HttpServers() {}
 
     /**
-     * Bound, and not started. Its executor is an {@code ExecutorService}, which the caller shuts down.
+     * Returns a server that is bound but not started. The caller must shut down its executor, an
+     * {@code ExecutorService}.
      *
-     * @param name of its threads
+     * @param name the prefix of the thread names
      * @throws IOException if the address cannot be bound
      */
     public static HttpServer bind(InetSocketAddress listen, String name) throws IOException {
         LIMITS.forEach((key, value) -> System.getProperties().putIfAbsent(key, Integer.toString(value)));
         HttpServer http = HttpServer.create(listen, 0);
         AtomicInteger number = new AtomicInteger();
-        // One for each connection: a caller that is slow with its question keeps no other one waiting.
+        // Allow one thread per connection, so that a slow client does not block the others.
         http.setExecutor(new ThreadPoolExecutor(
                 0, CONNECTIONS_MAX, SILENT_SECONDS_MAX, TimeUnit.SECONDS, new SynchronousQueue<>(), task -> {
                     Thread thread = new Thread(task, name + "-" + number.incrementAndGet());

@@ -195,7 +195,7 @@ public final class MetricList {
                     "Topics that reject new messages because they retain unread messages for a consumer"
                             + " group (leader only)"));
 
-    /** How its values are to be read. */
+    /** The Prometheus metric type. */
     public enum Kind {
         GAUGE,
         COUNTER,
@@ -209,16 +209,20 @@ public final class MetricList {
             labels = List.copyOf(labels);
         }
 
-        /** Whether each replica tells it of the whole group, so that only what the leader says counts. */
+        /**
+         * Returns whether this is a consumer group metric. Every replica exports those, so queries use only the
+         * leader's value.
+         */
         public boolean isOfGroups() {
             return labels.contains("group");
         }
 
         /**
-         * Rates of counters, the 99th percentile of histograms, gauges as they are.
+         * Returns the PromQL query for dashboards: the rate of a counter, the 99th percentile of a histogram, or the
+         * value of a gauge.
          *
-         * @param matchers which series, such as {@code job="argosy"}
-         * @param window over which rates are made, such as {@code 5m}
+         * @param matchers the label matchers, such as {@code job="argosy"}
+         * @param window the rate window, such as {@code 5m}
          */
         public String query(String matchers, String window) {
             String series = "{" + matchers + (isOfGroups() ? ",group!~\"%REDRIVE%.*\"" : "") + "}";
@@ -235,7 +239,7 @@ public final class MetricList {
                     : value;
         }
 
-        /** As dashboards name it: bytes, Bps, s, percentunit, ops or short. */
+        /** Returns the Grafana unit: bytes, Bps, s, percentunit, ops or short. */
         public String unit() {
             if (kind == Kind.COUNTER) {
                 return name.endsWith("_bytes_total") ? "Bps" : "ops";

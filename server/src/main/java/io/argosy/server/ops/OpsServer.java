@@ -14,9 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code GET /metrics} (Prometheus text), {@code /livez} (200 as long as the process answers at all) and {@code
- * /readyz} (200, or 503 with one line per reason; then what an operator should know besides). Meant for loopback: it
- * has no authentication.
+ * The HTTP server for {@code /metrics} (Prometheus text), {@code /livez} (always 200) and {@code /readyz} (200, or 503
+ * with one line per reason, followed by any notes for operators). It has no authentication and is meant for loopback.
  */
 public final class OpsServer implements AutoCloseable {
 
@@ -34,7 +33,7 @@ public final class OpsServer implements AutoCloseable {
         this.threads = threads;
     }
 
-    /** @throws StartException if the address can't be bound; the text names it */
+    /** @throws StartException if the address cannot be bound */
     public static OpsServer start(HostPort listen, ServerMetrics metrics, Readiness readiness) {
         HttpServer http;
         try {
@@ -47,7 +46,7 @@ public final class OpsServer implements AutoCloseable {
         return new OpsServer(http, (ExecutorService) http.getExecutor());
     }
 
-    /** The port that was bound, for a configured port of 0. */
+    /** Returns the bound port, which is useful if the configured port is 0. */
     public int port() {
         return http.getAddress().getPort();
     }
@@ -85,7 +84,7 @@ public final class OpsServer implements AutoCloseable {
                 default -> answer(exchange, 404, PLAIN_TEXT, "not found: /metrics, /livez and /readyz are here\n");
             }
         } catch (RuntimeException e) {
-            // The scraper must see that a gauge is broken, and the server must keep its thread.
+            // A failing gauge must fail the scrape, but must not kill the server's thread.
             log.warn("ops request failed path={}", exchange.getRequestURI(), e);
         }
     }

@@ -7,8 +7,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /**
- * Whether the process should get traffic, and if not, why. Begins as not ready ("starting"), then asks its checks, ends
- * as not ready with the reason of the stop. Thread-safe.
+ * Tracks whether the process is ready for traffic, and if not, why. The process is not ready while starting, depends on
+ * the registered checks after {@link #open}, and is not ready again after {@link #close}. Thread-safe.
  */
 public final class Readiness {
 
@@ -17,30 +17,30 @@ public final class Readiness {
     private volatile Optional<String> closed = Optional.of("starting");
 
     /**
-     * Adds a condition.
+     * Adds a readiness check.
      *
-     * @param problem returns at once: empty if all is well, or what is missing, for people
+     * @param problem returns a description of the problem, or empty if the check passes; must not block
      */
     public void check(String name, Supplier<Optional<String>> problem) {
         checks.add(new Check(name, problem));
     }
 
-    /** As {@link #check}, for what an operator should know although the process should get traffic. */
+    /** Adds a note for operators that, unlike a {@link #check}, does not affect readiness. */
     public void note(String name, Supplier<Optional<String>> note) {
         notes.add(new Check(name, note));
     }
 
-    /** The process has started: from now on the checks decide. */
+    /** Marks startup as complete. From now on, the checks determine readiness. */
     public void open() {
         closed = Optional.empty();
     }
 
-    /** Not ready from now on, whatever the checks say. */
+    /** Marks the process as not ready, regardless of the checks. */
     public void close(String reason) {
         closed = Optional.of(reason);
     }
 
-    /** What keeps the process from being ready, by check; empty if it is ready. */
+    /** Returns the reasons why the process is not ready, by check name. The map is empty if the process is ready. */
     public Map<String, String> problems() {
         Map<String, String> problems = new LinkedHashMap<>();
         closed.ifPresent(reason -> problems.put("process", reason));
@@ -48,7 +48,7 @@ public final class Readiness {
         return problems;
     }
 
-    /** What to know although it is ready, by name. */
+    /** Returns the current notes for operators, by name. */
     public Map<String, String> notes() {
         Map<String, String> answers = new LinkedHashMap<>();
         answer(notes, answers);

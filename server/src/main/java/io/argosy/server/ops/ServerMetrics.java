@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.DoubleSupplier;
 
-/** All metrics of one process: those every process has, and those its parts add to {@link #registry()}. */
+/** The metrics of a server process: the standard JVM metrics, and those that components add to {@link #registry()}. */
 public final class ServerMetrics implements AutoCloseable {
 
     static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
@@ -23,7 +23,7 @@ public final class ServerMetrics implements AutoCloseable {
     private final JvmGcMetrics gc = new JvmGcMetrics();
     private final List<Runnable> beforeScrape = new CopyOnWriteArrayList<>();
 
-    /** @param component what the process is: broker or namesrv */
+    /** @param component the server type, {@code broker} or {@code namesrv} */
     public ServerMetrics(String component, String version) {
         Gauge.builder("argosy.up", () -> 1)
                 .description("1 as long as the process answers")
@@ -46,7 +46,7 @@ public final class ServerMetrics implements AutoCloseable {
         return registry;
     }
 
-    /** A value that is looked up whenever the metrics are read. */
+    /** Registers a gauge that is evaluated on each scrape. */
     public void gauge(String name, String description, DoubleSupplier value) {
         Gauge.builder(name, value, DoubleSupplier::getAsDouble)
                 .description(description)
@@ -54,14 +54,14 @@ public final class ServerMetrics implements AutoCloseable {
                 .register(registry);
     }
 
-    /**
-     * Runs the action each time before the metrics are read: for what is too costly to keep up to date all the time.
-     */
+    /** Registers an action to run before each scrape, for metrics that are too expensive to update continuously. */
     public void beforeScrape(Runnable action) {
         beforeScrape.add(action);
     }
 
-    /** Prometheus text format 0.0.4. One at a time: what is looked up before it replaces series. */
+    /**
+     * Returns the metrics in Prometheus text format 0.0.4. Synchronized, because the pre-scrape actions replace series.
+     */
     public synchronized String scrape() {
         beforeScrape.forEach(Runnable::run);
         return registry.scrape();

@@ -1,6 +1,7 @@
 /**
- * What an operator's tools ask of a process: metrics, is it alive, is it ready. HTTP on a loopback port; started before
- * everything else and stopped after it, so that a start that hangs can be seen. Knows nothing of what it reports.
+ * The metrics, liveness and readiness endpoints of a server process, served over HTTP by {@link OpsServer}. That server
+ * starts first and stops last, so that a hanging startup can be observed. The package does not depend on the components
+ * it reports on.
  */
 @NullMarked
 package io.argosy.server.ops;

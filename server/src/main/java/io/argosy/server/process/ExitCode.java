@@ -1,20 +1,24 @@
 package io.argosy.server.process;
 
-/** How a server process ends; documented in docs/reference/configuration.md. After SIGTERM it ends as the
- * JVM does, with 143; a replica that halts itself uses codes of its own. */
+/**
+ * The exit codes of a server process, documented in docs/reference/configuration.md. After SIGTERM the JVM exits with
+ * 143, and a replica that halts itself uses separate codes.
+ */
 public enum ExitCode {
     OK(0),
-    /** The start failed for a reason that has no code of its own. */
+    /** Startup failed for a reason that has no specific code. */
     START_FAILED(1),
-    /** Bad command line or configuration. */
+    /** The command line or the configuration is invalid. */
     BAD_CONFIGURATION(2),
-    /** An address to listen on is taken or not of this machine. 3 is what the JVM uses when memory runs out. */
+    /**
+     * A listen address is in use or not local. Code 3 is skipped because the JVM uses it when it runs out of memory.
+     */
     CANNOT_LISTEN(4),
-    /** Another process uses the data folder. */
+    /** Another process is using the data directory. */
     DATA_FOLDER_IN_USE(5),
-    /** The data folder holds something this process must not touch: another replica's or a damaged store. */
+    /** The data directory belongs to another replica or holds a corrupt store. */
     DATA_FOLDER_REFUSED(6),
-    /** The disk of the data folder is full: the same start succeeds once there is room. */
+    /** The disk of the data directory is full. Starting again succeeds once space is freed. */
     DISK_FULL(7);
 
     private final int value;

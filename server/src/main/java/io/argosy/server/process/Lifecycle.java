@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What was started, to be stopped in the opposite order, also when a start fails half way. A part whose stop fails is
- * logged and does not keep the others from stopping. Not thread-safe but for {@link #close}.
+ * Stops started components in reverse order, including when startup fails partway. A failure to stop one component is
+ * logged and does not prevent the others from stopping. Only {@link #close} is thread-safe.
  */
 public final class Lifecycle implements AutoCloseable {
 
@@ -16,7 +16,7 @@ public final class Lifecycle implements AutoCloseable {
 
     private final Deque<Part> parts = new ArrayDeque<>();
 
-    /** Starts a whole out of parts; if that fails, the parts that were started are stopped. */
+    /** Runs a startup function, and stops the components it has already started if it throws. */
     public static <T> T start(Function<Lifecycle, T> whole) {
         Lifecycle lifecycle = new Lifecycle();
         try {
@@ -27,18 +27,18 @@ public final class Lifecycle implements AutoCloseable {
         }
     }
 
-    /** @return the part, started */
+    /** Registers a started component and returns it. */
     public <T extends AutoCloseable> T add(String name, T part) {
         onStop(name, part);
         return part;
     }
 
-    /** Runs before everything that was added earlier is stopped. */
+    /** Registers a stop action, which runs before those registered earlier. */
     public synchronized void onStop(String name, AutoCloseable stop) {
         parts.push(new Part(name, stop));
     }
 
-    /** Stops everything that is still running; the second call finds nothing. */
+    /** Stops all registered components. A second call does nothing. */
     @Override
     public synchronized void close() {
         while (!parts.isEmpty()) {

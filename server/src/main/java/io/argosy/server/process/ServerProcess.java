@@ -16,12 +16,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One server process, from the command line to its end.
+ * Runs a server process: parses the command line, loads the configuration, starts the server and stops it on shutdown.
  *
- * @param name as on the command line: broker, namesrv
- * @param binder turns the values into something to start. {@code --check} stops after it, so everything that can be
- *     refused without touching a port or the data belongs here. Throws {@link ConfigException} or {@link
- *     StartException}
+ * @param name the command name, {@code broker} or {@code namesrv}
+ * @param binder validates the configuration and returns the starter, or throws {@link ConfigException} or
+ *     {@link StartException}. {@code --check} stops after this step, so it should do all validation that needs no ports
+ *     or data
  */
 public record ServerProcess(String name, List<ConfigKey<?>> keys, Function<Config, Starter> binder) {
 
@@ -31,45 +31,51 @@ public record ServerProcess(String name, List<ConfigKey<?>> keys, Function<Confi
         keys = List.copyOf(keys);
     }
 
-    /** A server whose configuration was found good. */
+    /** Starts a server whose configuration has been validated. */
     public interface Starter {
-        /** Starts everything and returns what stops it again, in order; throws {@link StartException} if it cannot. */
+        /** Starts the server and returns a handle that stops it. Throws {@link StartException} on failure. */
         AutoCloseable start();
 
         /**
-         * The same, for a server that takes changes while it runs.
+         * Like {@link #start()}, for a server that reloads its configuration while running.
          *
-         * @param again reads the configuration as it is by then; throws {@link ConfigException}
+         * @param again reloads the configuration, or throws {@link ConfigException}
          */
         default AutoCloseable start(Supplier<Config> again) {
             return start();
         }
 
-        /** What is allowed and mostly a mistake, a line each. */
+        /** Returns warnings about settings that are allowed but usually wrong, one line each. */
         default List<String> warnings() {
             return List.of();
         }
 
         /**
-         * What {@code --check} refuses, and so does a start, unless the server ran here before: then it is a warning,
-         * since an update must not stop what works.
+         * Returns errors that fail {@code --check} and a first start. If the server has run here before, they are only
+         * warnings, because an upgrade must not break a working installation.
          */
         default List<String> mistakes() {
             return List.of();
         }
 
-        /** What is wrong with the machine, a line each. No warning: {@code --check} may run on another one. */
+        /**
+         * Returns problems with this machine, one line each. They are separate from warnings because {@code --check}
+         * may run on another machine.
+         */
         default List<String> ofMachine() {
             return List.of();
         }
 
-        /** Whether it may have been started here before. */
+        /** Returns whether the server may have run here before. */
         default boolean mayHaveRun() {
             return true;
         }
     }
 
-    /** Runs until SIGTERM, or exits with an {@link ExitCode} if the start fails, whatever threads it has left. */
+    /**
+     * Starts the server, which runs until SIGTERM. If startup fails, exits with an {@link ExitCode} even if threads are
+     * still running.
+     */
     public void run(String[] args) {
         Started started = start(List.of(args), System.getenv(), System.out, System.err);
         if (started.server().isEmpty()) {
@@ -79,7 +85,7 @@ public record ServerProcess(String name, List<ConfigKey<?>> keys, Function<Confi
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(server), "shutdown"));
     }
 
-    /** @param server empty if there is nothing to run: help was asked for, or the start failed */
+    /** @param server the running server, or empty if startup failed or only information was printed */
     record Started(ExitCode exitCode, Optional<AutoCloseable> server) {}
 
     Started start(List<String> args, Map<String, String> environment, PrintStream out, PrintStream err) {

@@ -5,12 +5,12 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Properties;
 
-/** The version that was built. */
+/** Reads the version of this build. */
 public final class ServerVersion {
 
     private ServerVersion() {}
 
-    /** As in the pom: {@code 0.1.0-SNAPSHOT}. */
+    /** Returns the Maven project version, such as {@code 0.1.0-SNAPSHOT}. */
     public static String current() {
         Properties properties = new Properties();
         try (InputStream in = ServerVersion.class.getResourceAsStream("version.properties")) {

@@ -5,7 +5,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** The process cannot start, and the text says why and what to do: no stack trace is needed. */
+/** Thrown when a server cannot start. The message explains the cause and the fix, so no stack trace is printed. */
 public final class StartException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -22,9 +22,9 @@ public final class StartException extends RuntimeException {
     }
 
     /**
-     * An address can't be bound.
+     * Returns the exception for an address that cannot be bound.
      *
-     * @param what it is for, as in the configuration: {@code client}
+     * @param what the listener's name in the configuration, such as {@code client}
      */
     public static StartException cannotListen(String what, Object address, Throwable failure) {
         Throwable root = failure;
@@ -38,12 +38,12 @@ public final class StartException extends RuntimeException {
                 failure);
     }
 
-    /** A file that the configuration names can't be used. */
+    /** Returns the exception for a configured file that is unreadable or invalid. */
     public static StartException badFile(String what, Throwable failure) {
         return new StartException(ExitCode.BAD_CONFIGURATION, "cannot read " + what + ": " + inWords(failure), failure);
     }
 
-    /** A folder can't be made, or a file in it. */
+    /** Returns the exception for a directory that cannot be created or written to. */
     public static StartException cannotWrite(Path folder, IOException failure) {
         return new StartException(
                 ExitCode.START_FAILED, "cannot write to " + folder + ": " + inWords(failure), failure);

@@ -1,6 +1,6 @@
 /**
- * What the main methods of all servers share: command line to configuration, exit codes, orderly stop. Owns the
- * shutdown hook of the process; knows nothing of what it starts.
+ * The startup and shutdown code that the main methods of all servers share: configuration loading, exit codes and the
+ * shutdown hook. {@link ServerProcess} is the entry point. The package does not depend on the servers it starts.
  */
 @NullMarked
 package io.argosy.server.process;

@@ -5,19 +5,19 @@ import io.argosy.wire.access.Identity;
 import java.util.Optional;
 
 /**
- * The result of authenticating the headers of a call, before the server reserves memory for the request.
+ * The result of authenticating a call's headers, before the server reserves memory for the request.
  *
- * @param identity the caller; its user, or else its connection, is charged for the request and the responses
- * @param unauthenticated whether the caller needs a key and this server has not seen a valid one. The request must
- *     then arrive within a short time
- * @param rejection the response to a request that is too large to be read for an unauthenticated caller; empty if the
- *     server passes calls on to brokers, which authenticate them
+ * @param identity the caller; its user, or otherwise its connection, is charged for the request and the responses
+ * @param unauthenticated whether the caller needs an access key and this server has not verified one, in which case the
+ *     request must arrive quickly
+ * @param rejection the error for a request that is too large to read from an unauthenticated caller; empty if this
+ *     server forwards calls to brokers, which authenticate them
  */
 public record Admission(Identity identity, boolean unauthenticated, Optional<Status> rejection) {
 
-    /** The admission of every caller while access control is off. */
+    /** The result for every caller while access control is off. */
     public static final Admission OPEN = new Admission(Identity.NONE, false, Optional.empty());
 
-    /** The admission at a server that cannot verify keys, while access control is on. */
+    /** The result on a server that cannot verify access keys, while access control is on. */
     public static final Admission UNVERIFIED = new Admission(Identity.NONE, true, Optional.empty());
 }

@@ -8,23 +8,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * How long a client waits for its call.
+ * The deadline of a client call.
  *
- * @param deadlineNanos on this process's monotonic clock, like {@code answerNanos}
- * @param answerNanos when an answer should leave to arrive in time
- * @param endless the client gave no deadline, at which gRPC would end the call
+ * @param deadlineNanos the client's deadline on this process's monotonic clock
+ * @param answerNanos the latest time, on the same clock, at which to send a response so that it arrives before the
+ *     deadline
+ * @param endless whether the client set no deadline, so gRPC will never end the call
  */
 record CallTime(long deadlineNanos, long answerNanos, boolean endless, LongSupplier nanoClock) {
 
-    /** For callers that give no deadline; no official client does that. */
+    /** The timeout for calls without a deadline. RocketMQ gRPC clients always set one. */
     private static final long DEFAULT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** Of the client's time, for the way of the answer: those of many calls that end together take longer. */
+    /**
+     * The client's timeout divided by this number is reserved for sending the response, which is slower when many calls
+     * end at once.
+     */
     private static final int ANSWER_PARTS = 5;
 
     private static final long ANSWER_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** Of the call that is beginning. */
+    /** Returns the deadline of the starting call, from the current gRPC context. */
     static CallTime now(LongSupplier nanoClock) {
         Deadline deadline = Context.current().getDeadline();
         long leftNanos = deadline == null ? DEFAULT_NANOS : deadline.timeRemaining(TimeUnit.NANOSECONDS);
@@ -33,12 +37,12 @@ record CallTime(long deadlineNanos, long answerNanos, boolean endless, LongSuppl
         return new CallTime(deadlineNanos, answerNanos, deadline == null, nanoClock);
     }
 
-    /** Runs the action when an answer would just arrive in time; at once if it is later than that. */
+    /** Runs the action at the latest time to send a response, or immediately if that time has passed. */
     void whenShort(Runnable action) {
         in(answerNanos - nanoClock.getAsLong()).execute(action);
     }
 
-    /** The answer has begun to leave: runs the action when reading it has taken too long. */
+    /** For a call without a deadline, runs the action after the time that the client has to read the response. */
     void whenReadTooSlowly(Runnable action) {
         if (endless) {
             in(DEFAULT_NANOS).execute(action);

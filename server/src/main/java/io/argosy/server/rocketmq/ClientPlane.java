@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes gRPC services out of something that takes calls as bytes. */
+/** Builds gRPC services that pass each unparsed request to a handler as an {@link IncomingCall}. */
 public final class ClientPlane {
 
     private static final Logger log = LoggerFactory.getLogger(ClientPlane.class);
@@ -39,8 +39,8 @@ public final class ClientPlane {
     private final LongSupplier nanoClock;
 
     /**
-     * @param admissions authenticates the headers of a call, on any thread
-     * @param namespaces that are kept apart, from any thread
+     * @param admissions authenticates the headers of a call; called on any thread
+     * @param namespaces supplies the isolated namespaces; called on any thread
      */
     public ClientPlane(
             Function<ClientHeaders, Admission> admissions,
@@ -50,7 +50,7 @@ public final class ClientPlane {
         this((method, headers) -> admissions.apply(headers), namespaces, clock, nanoClock);
     }
 
-    /** For a server whose authentication depends on the method. */
+    /** Creates an instance for a server whose authentication depends on the RPC method. */
     public ClientPlane(
             BiFunction<ClientMethod, ClientHeaders, Admission> admissions,
             Supplier<Namespaces> namespaces,
@@ -63,10 +63,10 @@ public final class ClientPlane {
     }
 
     /**
-     * The calls of official clients, for a listener made by {@link io.argosy.server.listener.ClientPort}.
+     * Builds the RocketMQ messaging service, for a listener created by {@link io.argosy.server.listener.ClientPort}.
      *
-     * @param calls as for {@link #service}; all but Telemetry
-     * @param telemetry takes the Telemetry streams
+     * @param calls handles all calls except Telemetry, as described at {@link #service}
+     * @param telemetry handles the Telemetry streams
      */
     public ServerServiceDefinition official(
             Consumer<IncomingCall> calls, ServerCallHandler<ByteString, ByteString> telemetry) {
@@ -77,10 +77,10 @@ public final class ClientPlane {
     }
 
     /**
-     * Another service whose methods are {@link ClientMethod}s.
+     * Builds a service whose methods are {@link ClientMethod}s.
      *
-     * @param calls takes every call, on a network thread; a call without a client id never gets there, unless it is a
-     *     Heartbeat, nor does one that is larger than {@link ClientPort#REQUEST_BYTES_MAX}
+     * @param calls handles each call on a network thread. It never gets a request larger than
+     *     {@link ClientPort#REQUEST_BYTES_MAX}, or one without a client ID other than a Heartbeat
      */
     public ServerServiceDefinition service(BindableService methods, Consumer<IncomingCall> calls) {
         return service(methods, calls, Map.of());
@@ -109,7 +109,7 @@ public final class ClientPlane {
         Admission admission = admissions.apply(method, headers);
         IncomingCall incoming = new IncomingCall(call, method, headers, admission, CallTime.now(nanoClock), clock);
         incoming.opened();
-        // Two, so that a second request message, which is an error, is noticed.
+        // Request two messages in order to detect a second one, which is an error.
         call.request(2);
         return new Receiving(incoming, calls);
     }
@@ -164,7 +164,7 @@ public final class ClientPlane {
         @Override
         public void onHalfClose() {
             ByteString complete = request;
-            // gRPC keeps this listener until the client has read the answer.
+            // Release the request, because gRPC keeps this listener until the client has read the response.
             request = ByteString.EMPTY;
             if (messages == 1) {
                 dispatch(call, calls, complete);

@@ -25,24 +25,24 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One call of a client, request and answers as bytes. Answers may come from any thread; what comes after the end is
- * dropped.
+ * A client call, with its request and responses as raw bytes. Any thread can send responses; those sent after the call
+ * has ended are dropped.
  *
- * <p>It counts what it takes up of the memory for clients: the request until it is answered, and answers until the
- * client has read them.
+ * <p>The call charges the request to the client memory budget until the call ends, and the responses until the client
+ * has read them.
  */
 public final class IncomingCall implements LargeRequest {
 
-    /** What a call costs beside its request. */
+    /** The estimated memory of a call, excluding its request. */
     private static final int OVERHEAD_BYTES = 512;
 
     /** The memory of an open stream, which a call is charged for while its request is incomplete. */
     private static final int STREAM_BYTES = UnreadResponses.STREAM_BYTES;
 
-    /** The time in which a large request must arrive at a server that cannot verify its caller. */
+    /** The time limit for receiving a large request on a server that cannot verify the caller. */
     private static final Duration UNVERIFIED_LARGE_REQUEST_MAX = Duration.ofSeconds(30);
 
-    /** Answers that are as short as this are not worth counting. */
+    /** Responses up to this total size are not charged to the memory budget. */
     private static final int UNCOUNTED_BYTES_MAX = 4 << 10;
 
     private final ServerCall<ByteString, ByteString> call;
@@ -56,14 +56,14 @@ public final class IncomingCall implements LargeRequest {
     private final InstantSource clock;
     private ByteString request = ByteString.EMPTY;
     private String namespace = "";
-    /** Used on the connection's thread only. */
+    /** Ends the call's probation. Used only on the connection's thread. */
     private Optional<Runnable> endProbation = Optional.empty();
 
-    // The lock is this call: gRPC wants its methods called one at a time, and the end may race with a cancellation.
+    // Guarded by this: gRPC calls are not thread-safe, and completion can race with cancellation.
     private List<Runnable> whenCancelled = List.of();
     private List<Runnable> whenReady = List.of();
     private List<Runnable> whenRead = List.of();
-    /** Changes only while nothing is taken from it. */
+    /** The budget that the request is charged to. It changes only while nothing is reserved. */
     private volatile ByteBudget requests;
 
     private boolean admitted;
@@ -100,7 +100,7 @@ public final class IncomingCall implements LargeRequest {
         return method;
     }
 
-    /** Whether the client speaks TLS, with this server or with the one that passed the call on. */
+    /** Returns whether the client uses TLS, either to this server or to the server that forwarded the call. */
     public boolean encrypted() {
         return connection.encrypted() && !headers.plaintext();
     }
@@ -123,25 +123,25 @@ public final class IncomingCall implements LargeRequest {
         return connection;
     }
 
-    /** On this process's monotonic clock. */
+    /** Returns the client's deadline on this process's monotonic clock. */
     public long deadlineNanos() {
         return time.deadlineNanos();
     }
 
-    /** With full names of topics and consumer groups; messages in it are as they were sent. */
+    /** Returns the request with namespace-qualified topic and consumer group names. Messages in it are unchanged. */
     public ByteString request() {
         return request;
     }
 
-    /** That keeps the client's names apart from others; empty if none does. */
+    /** Returns the client's isolated namespace, or an empty string if it has none. */
     public String namespace() {
         return namespace;
     }
 
     /**
-     * Once the request is accepted.
+     * Qualifies the names in the accepted request with the client's namespace.
      *
-     * @return false if it was refused
+     * @return false if the call was rejected because it uses several namespaces
      */
     boolean nameFully(Namespaces namespaces) {
         Named<ByteString> named = NamesInRequests.in(method, request, headers.namespace(), namespaces);
@@ -167,8 +167,8 @@ public final class IncomingCall implements LargeRequest {
     }
 
     /**
-     * Charges for what has arrived of the request. A call that cannot be charged goes on probation instead of being
-     * rejected, because some rejections must repeat parts of the request.
+     * Charges an incomplete request to the memory budget. If that fails, the call goes on probation instead of being
+     * rejected, because some error responses must echo parts of the request.
      */
     private void chargeIncomplete(long bytes) {
         if (endProbation.isEmpty() && (admission.unauthenticated() || !count(bytes))) {
@@ -234,9 +234,10 @@ public final class IncomingCall implements LargeRequest {
     }
 
     /**
-     * Charges for a request that was announced with its compressed size, and waits for the end of its call.
+     * Charges the decompressed size of a request that was announced with its compressed size. The request is buffered
+     * until the client half-closes the call.
      *
-     * @return false if the call has ended, so that the request must not be kept
+     * @return false if the call has ended and the request must be discarded
      */
     boolean received(int sizeBytes) {
         if (sizeBytes > ClientPort.REQUEST_BYTES_MAX) {
@@ -261,7 +262,7 @@ public final class IncomingCall implements LargeRequest {
     }
 
     /**
-     * The request is complete; called before the call is handled.
+     * Stores the complete request and charges its memory, before the call is handled.
      *
      * @return false if the call has ended
      */
@@ -300,7 +301,7 @@ public final class IncomingCall implements LargeRequest {
             requestBytes = bytes;
         }
         if (more < 0) {
-            requests.giveBack(-more); // Outside the lock, because it can admit other calls.
+            requests.giveBack(-more); // Release outside the lock, because releasing can admit other calls.
         }
         return true;
     }
@@ -316,7 +317,7 @@ public final class IncomingCall implements LargeRequest {
         refuse(Code.TOO_MANY_REQUESTS, "the server's request memory is full and nothing was done, try again");
     }
 
-    /** One response message. */
+    /** Sends a response message. */
     public synchronized void next(ByteString response) {
         if (ended) {
             return;
@@ -333,17 +334,17 @@ public final class IncomingCall implements LargeRequest {
         }
     }
 
-    /** The end of a call that was answered. */
+    /** Completes the call successfully. */
     public void complete() {
         end(io.grpc.Status.OK);
     }
 
-    /** The answer that consists of a status, in the method's response type, and the end. */
+    /** Sends an error status in the method's response type and completes the call. */
     public void refuse(Code code, String detail) {
         answer(Statuses.of(code, detail));
     }
 
-    /** As {@link #refuse(Code, String)}. */
+    /** Like {@link #refuse(Code, String)}, with a prepared status. */
     public void answer(Status status) {
         for (ByteString response : method.refusal(status, request, now())) {
             next(response);
@@ -355,27 +356,29 @@ public final class IncomingCall implements LargeRequest {
         return clock.instant();
     }
 
-    /** A gRPC error; only where the client must reconnect or nothing else can be said. */
+    /**
+     * Fails the call with a gRPC error. Use this only if the client must reconnect or no RocketMQ status can be sent.
+     */
     public void fail(io.grpc.Status status) {
         end(status);
     }
 
-    /** Whether another response would leave soon; otherwise it would wait in memory. */
+    /** Returns whether another response can be sent without being buffered in memory. */
     public boolean ready() {
         return call.isReady();
     }
 
-    /** Runs the action each time responses begin to leave again. */
+    /** Runs the action each time the call becomes ready to send responses again. */
     public synchronized void onReady(Runnable action) {
         whenReady = with(whenReady, action);
     }
 
-    /** The client is gone or its deadline has passed. */
+    /** Returns whether the client has canceled or disconnected, or the deadline has passed. */
     public synchronized boolean cancelled() {
         return cancelled;
     }
 
-    /** Runs the action once if the client goes before the end of the call; at once if it has gone. */
+    /** Runs the action once if the client cancels before the call ends, or immediately if it has already canceled. */
     public void onCancel(Runnable action) {
         synchronized (this) {
             if (ended && !cancelled) {
@@ -389,7 +392,10 @@ public final class IncomingCall implements LargeRequest {
         action.run();
     }
 
-    /** Runs the action once when the client has read all answers, or is gone; at once if that was before. */
+    /**
+     * Runs the action once the client has read all responses or disconnected, or immediately if that has already
+     * happened.
+     */
     public void onRead(Runnable action) {
         synchronized (this) {
             if (!over) {
@@ -427,7 +433,10 @@ public final class IncomingCall implements LargeRequest {
                 connection.unreadResponses().add();
             }
             call.close(status, new Metadata());
-            request = ByteString.EMPTY; // This call may stay in memory until the client has read the answer.
+            request =
+                    ByteString
+                            .EMPTY; // Release the request, because this object may live until the client has read the
+                                    // response.
         }
         requests.giveBack(bytes);
     }
@@ -450,12 +459,12 @@ public final class IncomingCall implements LargeRequest {
         requests.giveBack(bytes);
     }
 
-    /** Drops the answers that the client has not read. */
+    /** Resets the stream, which discards the unread responses. */
     void breakOff() {
         connection.reset(stream);
     }
 
-    /** gRPC has no more to do with it: the client has all answers, or is gone. */
+    /** Releases the response memory after the client has read all responses or disconnected. */
     void over() {
         List<Runnable> actions;
         long bytes;

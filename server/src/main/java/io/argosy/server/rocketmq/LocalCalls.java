@@ -28,19 +28,22 @@ import io.argosy.wire.route.RouteEncoder;
 import java.util.List;
 import java.util.Optional;
 
-/** The methods that any replica and any name server answers alone, with or without a leader (client-plane 2). */
+/**
+ * Handles the RPCs that any replica or name server can serve without a leader: routes, assignments, heartbeats and
+ * client termination.
+ */
 public final class LocalCalls {
 
     private final RouteEncoder routes;
     private final TelemetryStreams telemetry;
 
-    /** @param telemetry hears of clients that come and go */
+    /** @param telemetry is notified of client heartbeats and terminations */
     public LocalCalls(RouteEncoder routes, TelemetryStreams telemetry) {
         this.routes = routes;
         this.telemetry = telemetry;
     }
 
-    /** @return false if the method is not one of these; then nothing has happened */
+    /** Handles the call and returns true, or does nothing and returns false if the method is not served locally. */
     public boolean answer(IncomingCall call) {
         ClientMethod method = call.method();
         try {
@@ -71,7 +74,8 @@ public final class LocalCalls {
         Optional<Status> refusal = telemetry.routeProblem(
                 call.headers(), call.connection(), request.getTopic().getName());
         if (refusal.isPresent()) {
-            if (call.headers().python() && !call.headers().userAgent().isEmpty()) { // Classic ones have none.
+            if (call.headers().python()
+                    && !call.headers().userAgent().isEmpty()) { // Remoting clients send no user agent.
                 call.next(routeBack(request, call.namespace()).toByteString());
                 call.complete();
             } else {
@@ -90,9 +94,9 @@ public final class LocalCalls {
     }
 
     /**
-     * For a client that may not know where the topic is. One in Python tells its application only that there is no
-     * route, and not why. So it gets one that leads to where it has asked: what it does there is refused with the
-     * reason.
+     * Returns a route that points back to the queried endpoints, for a Python client that lacks permission. That client
+     * hides the reason for a failed route lookup from its application, but does report the rejection of its next
+     * request.
      */
     private static QueryRouteResponse routeBack(QueryRouteRequest request, String namespace) {
         Resource topic = request.getTopic();
@@ -132,7 +136,7 @@ public final class LocalCalls {
         }
     }
 
-    /** A topic with thousands of queues has a long answer. */
+    /** Rejects the call if the response memory is full. The route of a topic with thousands of queues is large. */
     private static boolean hasNoMemory(IncomingCall call) {
         if (!call.answerMemory().isFull()) {
             return false;
@@ -156,7 +160,7 @@ public final class LocalCalls {
             call.refuse(Code.ILLEGAL_CONSUMER_GROUP, groupProblem.get());
             return;
         }
-        // Go sends one heartbeat without any header while it recovers a stream.
+        // The Go client sends one heartbeat without headers while it recovers a stream.
         if (!call.headers().clientId().isEmpty()) {
             if (mayNot(call, Claim.ofGroup(consumer ? group : ""))) {
                 return;
@@ -181,7 +185,7 @@ public final class LocalCalls {
         call.complete();
     }
 
-    /** Refuses a client that lacks a right for what it says it does. */
+    /** Rejects the call and returns true if the client lacks permission for the claimed access. */
     private boolean mayNot(IncomingCall call, Claim claim) {
         Optional<Status> problem = telemetry.problem(call.headers(), call.connection(), claim);
         problem.ifPresent(call::answer);

@@ -1,7 +1,7 @@
 /**
- * The service of the client protocol, as far as brokers and name servers serve it alike: calls as raw bytes, and the
- * methods that need routes and settings alone. No state of its own; everything runs on network threads and must not
- * block.
+ * The parts of the RocketMQ gRPC service that brokers and name servers share: {@link IncomingCall} represents a call as
+ * raw bytes, and {@link LocalCalls} serves the RPCs that need only routes and settings. The package keeps no state
+ * between calls. Its code runs on network threads and must not block.
  */
 @NullMarked
 package io.argosy.server.rocketmq;

@@ -7,16 +7,19 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Clients that send an access key: nothing checks it, and their owner should hear that. Thread-safe. */
+/**
+ * Detects clients that send an access key while access control is off, so that the server warns once per client.
+ * Thread-safe.
+ */
 final class AccessKeys {
 
-    /** Of these it is known that they were named; a client that comes again after so many others is named again. */
+    /** The number of reported clients to remember. A client that has been evicted is reported again. */
     private static final int CLIENTS_MAX = 10_000;
 
     private static final Metadata.Key<String> AUTHORIZATION =
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** Python signs without a key, too. */
+    /** Matches a nonempty access key. The Python client sends a signature even when it has no key. */
     private static final Pattern WITH_KEY = Pattern.compile("Credential=[^,/\\s]");
 
     private final Set<String> named = Collections.synchronizedSet(Collections.newSetFromMap(new LinkedHashMap<>() {
@@ -26,7 +29,7 @@ final class AccessKeys {
         }
     }));
 
-    /** @return whether the client sends a key and has not been named for that */
+    /** Returns whether the client sends an access key and has not been reported yet. */
     boolean isNews(String clientId, Metadata headers) {
         String signed = headers.get(AUTHORIZATION);
         return signed != null && WITH_KEY.matcher(signed).find() && named.add(clientId);

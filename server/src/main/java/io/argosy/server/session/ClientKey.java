@@ -3,12 +3,12 @@ package io.argosy.server.session;
 import io.argosy.wire.access.Identity;
 
 /**
- * What servers call a client: its id and its user, because two users may come with the same id. The client of a user
- * without a valid access key is called by its id alone.
+ * Builds and parses the key that identifies a client on the servers. It combines the client ID and the user, because
+ * two users can send the same client ID. An unauthenticated client's key is its client ID alone.
  */
 public final class ClientKey {
 
-    /** No client can write it: headers are ASCII. */
+    /** The separator before the user name. A client ID cannot contain it, because headers are ASCII. */
     private static final char BEFORE_USER = '\u00a7';
 
     private ClientKey() {}
@@ -17,18 +17,18 @@ public final class ClientKey {
         return of(identity.user(), clientId);
     }
 
-    /** @param user empty if it is not known */
+    /** @param user the user name, or empty if unknown */
     public static String of(String user, String clientId) {
         return user.isEmpty() ? clientId : clientId + BEFORE_USER + user;
     }
 
-    /** The client's own id, for people. */
+    /** Returns the client ID part of a key, for display. */
     public static String clientId(String key) {
         int end = key.indexOf(BEFORE_USER);
         return end < 0 ? key : key.substring(0, end);
     }
 
-    /** Empty if it is not known. */
+    /** Returns the user part of a key, or an empty string if it has none. */
     public static String user(String key) {
         int end = key.indexOf(BEFORE_USER);
         return end < 0 ? "" : key.substring(end + 1);

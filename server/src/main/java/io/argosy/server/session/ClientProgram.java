@@ -6,21 +6,21 @@ import io.grpc.Grpc;
 import java.net.InetSocketAddress;
 
 /**
- * What a client is, for operators. What is not known is empty.
+ * Describes a client's library and location for operators. Unknown values are empty strings.
  *
- * @param language as the client names it, such as JAVA or GO
- * @param version of its library; the one of this project begins with its name
- * @param address where its connection comes from, which may be a proxy
- * @param namespace as the client calls it
+ * @param language the language that the client reports, such as JAVA or GO
+ * @param version the library version; for the Argosy client, it starts with the library name
+ * @param address the remote address of the connection, which may be a proxy
+ * @param namespace the namespace that the client reports
  */
 public record ClientProgram(String language, String version, String address, String namespace) {
 
     public static final ClientProgram UNKNOWN = new ClientProgram("", "", "", "");
 
-    /** A client may say anything, and servers keep it. */
+    /** The maximum length of each stored value, because clients can send arbitrary text. */
     private static final int CHARACTERS_MAX = 100;
 
-    /** @param connection attributes of the call */
+    /** @param connection the transport attributes of the call */
     static ClientProgram of(ClientHeaders headers, Attributes connection, String namespace) {
         String version = headers.argosy() ? headers.userAgent().split(" ", 2)[0] : headers.clientVersion();
         String address =

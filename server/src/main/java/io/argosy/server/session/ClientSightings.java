@@ -2,10 +2,13 @@ package io.argosy.server.session;
 
 import java.util.List;
 
-/** Told of each client's signs of life, by its {@link ClientKey}; called on network threads, must not block. */
+/**
+ * A listener for client heartbeats, settings and termination, by {@link ClientKey}. Called on network threads and must
+ * not block.
+ */
 public interface ClientSightings {
 
-    /** For servers that need not know which clients are alive. */
+    /** A no-op listener, for servers that do not track clients. */
     ClientSightings IGNORED = new ClientSightings() {
         @Override
         public void seen(String client, ClientKind kind, String group) {}
@@ -14,19 +17,23 @@ public interface ClientSightings {
         public void gone(String client) {}
     };
 
-    /** @param group of a consumer, else empty */
+    /**
+     * Reports that a client is alive.
+     *
+     * @param group the consumer group, or empty if the client is not a consumer
+     */
     void seen(String client, ClientKind kind, String group);
 
-    /** What a consumer reads, of its settings; told after {@link #seen}. */
+    /** Reports the subscriptions in a consumer's settings. Called after {@link #seen}. */
     default void subscribed(String client, List<TopicSubscription> subscriptions) {}
 
-    /** What a producer writes, of its settings; told after {@link #seen}. */
+    /** Reports the topics in a producer's settings. Called after {@link #seen}. */
     default void publishes(String client, List<String> topics) {}
 
-    /** What a client is and where it runs; told after {@link #seen}. */
+    /** Reports a client's library and address. Called after {@link #seen}. */
     default void described(String client, ClientProgram program) {}
 
-    /** The client said goodbye. */
+    /** Reports that a client has announced its termination. */
     void gone(String client);
 
     /** A consumer's subscription to a topic, with a tag expression or an SQL92 condition. */

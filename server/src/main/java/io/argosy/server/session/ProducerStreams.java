@@ -7,32 +7,35 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Producers that can be asked here, because a stream of theirs ends here. Their calls may go to another replica, so it
- * is unknown here when they were last heard of. Any thread.
+ * The producers that have a stream to this server, over which they can be sent transaction status checks. Their other
+ * calls may go to another replica, so their last activity is unknown here. Thread-safe.
  */
 public interface ProducerStreams {
 
-    /** What they write, as they said. */
+    /** Returns the topics that the producers have declared. */
     Set<String> topics();
 
-    /** Those that write the topic, by {@link ClientKey}, sorted. */
+    /** Returns the sorted {@link ClientKey}s of the producers of a topic. */
     List<String> producersOf(String topic);
 
-    /** Whose they are, by topic; a topic is not there if its producers may be asked whoever sent the message. */
+    /**
+     * Returns the users of the producers, by topic. A topic is absent if its producers may be asked about any user's
+     * messages.
+     */
     default Map<String, Set<String>> usersByTopic() {
         return Map.of();
     }
 
-    /** Whether the producer may be asked about messages of the user. */
+    /** Returns whether the producer may receive status checks for the given user's messages. */
     default boolean isOf(String producer, String user) {
         return ClientKey.user(producer).equals(user);
     }
 
     /**
-     * Nothing piles up here for a client that reads slowly.
+     * Sends a command if the client can take it now. Commands are never queued for a slow client.
      *
-     * @param user that sent what the command is about; empty if that is not known
-     * @param needs what the client must be allowed to do at this moment, to see the command
+     * @param user the user who sent the message that the command refers to, or empty if unknown
+     * @param needs the permissions that the client must currently have to receive the command
      */
     Offered offer(String client, String user, TelemetryCommand command, SessionGate.Claim needs);
 }

@@ -8,25 +8,25 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Clients that were refused as what they said they are, and why. Many tell their application only what the answer to
- * QueryRoute says, and that call names no consumer group. So the next one is answered with the reason, also by another
- * replica. Thread-safe.
+ * Remembers why clients' settings were rejected, so that any replica can return the reason from the client's next
+ * QueryRoute call. Many clients report only QueryRoute errors to their application, and that call names no consumer
+ * group to check. Thread-safe.
  */
 public final class RefusedClients {
 
-    /** Of more the last ones are known. */
+    /** The maximum number of remembered clients. The oldest entry is evicted first. */
     private static final int MAX = 10_000;
 
-    /** Clients that start try again at once. */
+    /** How long a reason is kept at least. A starting client retries immediately. */
     private static final Duration KEPT = Duration.ofSeconds(10);
 
-    /** The other servers that the client may ask next. */
+    /** Shares a rejection with the other servers that the client may contact next. */
     @FunctionalInterface
     public interface Others {
 
         Others NONE = (client, why, told) -> told.run();
 
-        /** @param told runs once they know it, or do not answer; on any thread */
+        /** @param told runs on any thread once the other servers have the rejection or have failed to respond */
         void tell(String client, Status why, Runnable told);
     }
 
@@ -51,17 +51,17 @@ public final class RefusedClients {
     }
 
     /**
-     * A client was refused here.
+     * Records a rejection by this server and shares it with the other servers.
      *
-     * @param client its {@link ClientKey}
-     * @param known runs once it may ask again
+     * @param client the {@link ClientKey} of the rejected client
+     * @param known runs once the other servers have been notified, after which the client may retry
      */
     void add(String client, Status why, Runnable known) {
         learn(client, why);
         others.tell(client, why, known);
     }
 
-    /** A client was refused, here or elsewhere. */
+    /** Records a rejection by this or another server. */
     public void learn(String client, Status why) {
         synchronized (reasons) {
             if (!timed) {
@@ -72,7 +72,7 @@ public final class RefusedClients {
         }
     }
 
-    /** One timer for all, however many strangers are refused: reasons are known for one round to two. */
+    /** Expires old entries. A single timer serves all entries, so each lives for one to two periods. */
     private void nextRound() {
         synchronized (reasons) {
             reasons.values().removeIf(reason -> reason.round < round);
@@ -84,7 +84,7 @@ public final class RefusedClients {
         }
     }
 
-    /** It was let in. */
+    /** Removes the entry of a client that has been accepted. */
     void forget(String client) {
         reasons.remove(client);
     }

@@ -10,10 +10,10 @@ import io.argosy.wire.protocol.ClientHeaders;
 import java.util.List;
 import java.util.Optional;
 
-/** Whether a client may be what it says it is. Any thread. */
+/** Authenticates clients and authorizes the topics and consumer group that they declare. Thread-safe. */
 public interface SessionGate {
 
-    /** For servers that know no rights. */
+    /** Allows everything, for servers without access control. */
     SessionGate OPEN = new SessionGate() {
         @Override
         public Identity identify(ClientHeaders headers) {
@@ -42,9 +42,9 @@ public interface SessionGate {
     };
 
     /**
-     * What a client says that it does.
+     * The access that a client declares: its consumer group and the topics that it reads and writes.
      *
-     * @param group that it consumes for; empty if for none
+     * @param group the consumer group, or empty if the client does not consume
      */
     record Claim(String group, List<String> reads, List<String> writes) {
 
@@ -53,12 +53,12 @@ public interface SessionGate {
             writes = List.copyOf(writes);
         }
 
-        /** Only to be a client. */
+        /** Returns a claim for a consumer group and no topics. */
         public static Claim ofGroup(String group) {
             return new Claim(group, List.of(), List.of());
         }
 
-        /** Only to write to the topic. */
+        /** Returns a claim to write to one topic. */
         public static Claim toWrite(String topic) {
             return new Claim("", List.of(), List.of(topic));
         }
@@ -76,23 +76,29 @@ public interface SessionGate {
         }
     }
 
-    /** Whose client it is. */
+    /** Authenticates the caller from its headers. */
     Identity identify(ClientHeaders headers);
 
-    /** Whether the client can have no right here at all. What it says is still read, so that it can be told why. */
+    /**
+     * Returns whether the client can have no permissions at all. Its settings are still read, so that it can be sent
+     * the reason.
+     */
     default boolean isStranger(ClientHeaders headers) {
         return false;
     }
 
-    /** @return why it may not, for the client */
+    /** Returns the error to send if the client lacks permission for the claim. */
     Optional<Status> problem(ClientHeaders headers, ClientConnection connection, Claim claim);
 
-    /** @return why it may not know where the topic is, for the client: it does not say yet what it wants there */
+    /**
+     * Returns the error to send if the client may not look up the topic's route. A lookup does not say whether the
+     * client will read or write.
+     */
     Optional<Status> routeProblem(ClientHeaders headers, ClientConnection connection, String topic);
 
-    /** @return why the connection may not be used, for the client: its user may have only so many */
+    /** Returns the error to send if the connection exceeds its user's connection quota. */
     Optional<Status> connectionProblem(ClientHeaders headers, ClientConnection connection);
 
-    /** Whether an access key protects nothing here, and its owner should hear that. */
+    /** Returns whether access keys are ignored because access control is off, which warrants a warning. */
     boolean ignoresKeys();
 }

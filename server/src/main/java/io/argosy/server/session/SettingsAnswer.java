@@ -20,37 +20,39 @@ import io.argosy.wire.protocol.Statuses;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Turns the settings a client sends into those it is to use: an echo with the server's own fields set. */
+/**
+ * Validates a client's settings and builds the response, which echoes them with the server-controlled fields filled in.
+ */
 public final class SettingsAnswer {
 
-    /** Of one consumer. Its replica and the leader keep the list, and look through it. */
+    /** The maximum number of subscriptions per consumer. Its replica and the leader store and scan the list. */
     public static final int SUBSCRIPTIONS_MAX = 4096;
 
-    /** Of all filters of one consumer together. */
+    /** The maximum total length of one consumer's filter expressions. */
     public static final int FILTER_CHARACTERS_MAX = 256 << 10;
 
     private final SettingsPolicy policy;
     private final Function<String, SettingsPolicy> ofGroup;
 
-    /** The same for all groups. */
+    /** Creates an instance that uses the same policy for all consumer groups. */
     public SettingsAnswer(SettingsPolicy policy) {
         this(policy, group -> policy);
     }
 
-    /** @param ofGroup for the consumers of a group */
+    /** @param ofGroup returns the policy for a consumer group */
     public SettingsAnswer(SettingsPolicy policy, Function<String, SettingsPolicy> ofGroup) {
         this.policy = policy;
         this.ofGroup = ofGroup;
     }
 
-    /** What a client's settings lead to. */
+    /** The result of validating a client's settings. */
     sealed interface Outcome {
         record Accepted(Settings settings) implements Outcome {}
 
-        /** The client can be told what is wrong with what it wants. */
+        /** The settings are well-formed but not allowed. The status tells the client why. */
         record Refused(Status status) implements Outcome {}
 
-        /** Not settings that any client sends. */
+        /** The settings are inconsistent in a way that no real client produces. */
         record Malformed(String reason) implements Outcome {}
     }
 
@@ -140,7 +142,7 @@ public final class SettingsAnswer {
                         + ": divide its subscriptions among several");
     }
 
-    /** Metrics off: clients would otherwise export theirs over gRPC. */
+    /** Turns off client metrics, which clients would otherwise export over gRPC. */
     private static Outcome accepted(Settings.Builder settings) {
         return new Outcome.Accepted(
                 settings.setMetric(Metric.newBuilder().setOn(false)).build());

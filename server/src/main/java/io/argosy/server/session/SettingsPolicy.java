@@ -5,17 +5,18 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What the server decides for clients (client-plane 3).
+ * The client settings that the server controls.
  *
- * @param bodyBytesMax largest message body; 4 MiB. 0 would stop all producers
- * @param sendAttempts of one send, the first included; 3
- * @param sendBackoff before attempt n+1 after TOO_MANY_REQUESTS; 500 ms, at most 4 s, doubled each time. Together with
- *     the time that calls are held it carries a send over about 10 s without a leader
- * @param receiveBatchSize messages in one answer to a push consumer without large receives; 32
- * @param longPolling how long a push consumer's receive waits; 20 s, whole seconds
- * @param deliveryAttempts of one message to a push consumer before it counts as dead, the first included; 17
- * @param redeliveryDelays after each failed attempt, the last one repeated
- * @param nodeRedelivery the same for Node, which knows exponential delays alone
+ * @param bodyBytesMax the maximum message body size, 4 MiB by default; 0 would stop all producers
+ * @param sendAttempts the maximum attempts per send, including the first; 3 by default
+ * @param sendBackoff the backoff after TOO_MANY_REQUESTS; by default 500 ms, doubling up to 4 s. Together with the time
+ *     that the server holds calls, it lets a send survive about 10 s without a leader
+ * @param receiveBatchSize the maximum messages per response to a push consumer without large receives; 32 by default
+ * @param longPolling the long polling timeout of push consumers, in whole seconds; 20 s by default
+ * @param deliveryAttempts the maximum delivery attempts to a push consumer before dead-lettering, including the first;
+ *     17 by default
+ * @param redeliveryDelays the delay after each failed attempt; the last delay applies to all further attempts
+ * @param nodeRedelivery the redelivery backoff for the Node.js client, which supports only exponential backoff
  */
 public record SettingsPolicy(
         int bodyBytesMax,
@@ -68,7 +69,7 @@ public record SettingsPolicy(
         }
     }
 
-    /** For consumers of a group with rules of its own. */
+    /** Returns a copy with the retry policy of a specific consumer group. */
     public SettingsPolicy withRedelivery(int attempts, List<Duration> delays) {
         Duration first = delays.get(0);
         Duration last = delays.get(delays.size() - 1);
@@ -83,6 +84,6 @@ public record SettingsPolicy(
                 new Exponential(first, last.compareTo(first) > 0 ? last : first, 2));
     }
 
-    /** initial * multiplier^n, at most max. */
+    /** An exponential backoff: {@code min(initial * multiplier^n, max)}. */
     public record Exponential(Duration initial, Duration max, float multiplier) {}
 }

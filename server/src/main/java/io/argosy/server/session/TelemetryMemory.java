@@ -12,7 +12,7 @@ final class TelemetryMemory {
     private static final int STREAM_BYTES = 1 << 10;
     private static final int NAME_OVERHEAD_BYTES = 64;
 
-    /** A stream of this size is accepted even if other callers have filled the pool. */
+    /** A stream up to this size is accepted even if other callers have filled the pool. */
     private static final int ORDINARY_BYTES_MAX = 8 << 10;
 
     private final ByteBudget share;

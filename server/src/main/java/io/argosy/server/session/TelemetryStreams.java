@@ -38,29 +38,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The Telemetry streams that end at this server: answers each Settings command, carries commands to clients. That a
- * stream is gone says nothing about its client.
+ * Serves the Telemetry streams of RocketMQ gRPC clients: responds to their settings and sends them commands. A closed
+ * stream does not imply that its client has stopped.
  *
- * <p>A client may have several, because it opens one for each list of addresses that it was given: after the death of a
- * replica two of them lead here. Each that ends is opened again after a second, so that none may end the other.
+ * <p>A client opens one stream per address list, so after a replica fails, it can have two streams to this server. A
+ * client reopens a closed stream after one second, so a new stream must not close the old one.
  *
- * <p>A stream counts once its client has said what it does, and may do that. Until then it is nobody's, gets no
- * commands, and ends after half a minute.
+ * <p>A stream starts unregistered and gets no commands. It becomes registered when the client's settings are accepted
+ * and authorized, and unregistered again if later settings are denied. A stream that stays unregistered is closed after
+ * 30 s.
  */
 public final class TelemetryStreams implements ServerCallHandler<ByteString, ByteString>, ProducerStreams {
 
     private static final int DEPARTED_MAX = 10_000;
 
-    /** A stream that does not count ends after that time. Its client opens another one, which may count by then. */
+    /**
+     * The time after which an unregistered stream is closed. The client then opens a new one, which may be authorized
+     * by then.
+     */
     static final Duration UNCOUNTED_MAX = Duration.ofSeconds(30);
 
-    /** More of one client are a mistake of its own: the oldest ends. */
+    /**
+     * The maximum number of streams per client. Beyond that, the client is misbehaving and its oldest stream is closed.
+     */
     private static final int STREAMS_OF_A_CLIENT_MAX = 8;
 
     /**
-     * How often a Node.js client with several topics is told its settings again. It waits for them once it has the
-     * routes of all topics, and misses an answer that comes before that: it would then wait for minutes, and receive
-     * nothing.
+     * How many times the settings response is resent to a Node.js client with several topics. That client ignores a
+     * response that arrives before it has all its routes, and would then receive nothing for minutes.
      */
     private static final int TOLD_AGAIN = 5;
 
@@ -73,15 +78,15 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
     private final Supplier<Namespaces> namespaces;
     private final RefusedClients refused;
     private final AccessKeys accessKeys = new AccessKeys();
-    /** Those that count, by {@link ClientKey}, the newest last; never empty. */
+    /** The registered streams by {@link ClientKey}, newest last. No list is empty. */
     private final ConcurrentHashMap<String, List<Stream>> streams = new ConcurrentHashMap<>();
 
-    /** All that are open. */
+    /** All open streams, registered or not. */
     private final Set<Stream> open = ConcurrentHashMap.newKeySet();
 
     /**
-     * Clients that said goodbye. A Java client that does so within a second of a broken stream opens another one
-     * afterwards. Its close() then waits for the end of that stream, so the server must end it.
+     * The clients that have announced their termination. A Java client that terminates within a second of a stream
+     * failure still opens a new stream, and its {@code close()} blocks until the server ends that stream.
      */
     private final Set<String> departed = Collections.synchronizedSet(Collections.newSetFromMap(new LinkedHashMap<>() {
         @Override
@@ -90,7 +95,7 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
         }
     }));
 
-    /** For name servers, which know no rights. */
+    /** Creates an instance without access control, for name servers. */
     public TelemetryStreams(SettingsAnswer answer, Later later) {
         this(
                 answer,
@@ -101,7 +106,7 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
                 later);
     }
 
-    /** @param namespaces that are kept apart, from any thread */
+    /** @param namespaces supplies the isolated namespaces; called on any thread */
     public TelemetryStreams(
             SettingsAnswer answer,
             ClientSightings sightings,
@@ -117,12 +122,12 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
         this.later = later;
     }
 
-    /** What became of a command that was offered. */
+    /** The result of offering a command to a client. */
     public enum Offered {
         SENT,
-        /** The client has not read what it got before: later it may take this. */
+        /** The client has not read earlier commands yet. The caller can retry later. */
         BUSY,
-        /** It has no stream here. */
+        /** The client has no usable stream to this server. */
         GONE
     }
 
@@ -168,7 +173,7 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
                 .orElse(Offered.GONE);
     }
 
-    /** Whose client may still be what it said. */
+    /** Returns the client's newest stream that is still authorized. */
     private Optional<Stream> newest(String client) {
         List<Stream> counted = streams.getOrDefault(client, List.of());
         for (int i = counted.size() - 1; i >= 0; i--) {
@@ -179,20 +184,20 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
         return Optional.empty();
     }
 
-    /** Whether the client may be what it says; for what came another way. */
+    /** Authorizes a claim made outside a Telemetry stream. Returns the error to send, if any. */
     public Optional<io.argosy.proto.v2.Status> problem(
             ClientHeaders headers, ClientConnection connection, SessionGate.Claim claim) {
         return gate.problem(headers, connection, claim).or(() -> connectionProblem(headers, connection));
     }
 
-    /** Another server brings the calls of many users. */
+    /** Checks the user's connection quota, except for forwarded calls, whose connection carries many users' calls. */
     private Optional<io.argosy.proto.v2.Status> connectionProblem(ClientHeaders headers, ClientConnection connection) {
         return headers.passedOn() ? Optional.empty() : gate.connectionProblem(headers, connection);
     }
 
     /**
-     * Whether the client may know where the topic is. One that was refused as what it said it is hears that: many
-     * clients tell their application of this call alone.
+     * Authorizes a route lookup. If the client's settings were recently rejected, returns that error, because many
+     * clients report only route errors to their application.
      */
     public Optional<io.argosy.proto.v2.Status> routeProblem(
             ClientHeaders headers, ClientConnection connection, String topic) {
@@ -214,31 +219,35 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
         return ClientKey.of(gate.identify(headers), headers.clientId());
     }
 
-    /** A sign of life of a client that came another way. */
+    /** Records client activity outside a Telemetry stream, such as a heartbeat. */
     public void seen(ClientHeaders headers, ClientKind kind, String group) {
         sightings.seen(key(headers), kind, group);
     }
 
-    /** The client said goodbye: the next stream that it opens ends once its settings are answered. */
+    /**
+     * Records a client's termination. The next stream that the client opens is closed right after the settings
+     * response.
+     */
     public void gone(ClientHeaders headers) {
         String client = key(headers);
         departed.add(client);
         sightings.gone(client);
     }
 
-    /** Ends all streams, so that clients open new ones elsewhere; for a server that stops. */
+    /** Closes all streams during shutdown, so that clients reconnect to another server. */
     public void completeAll() {
         open.forEach(stream -> stream.close(Status.OK));
     }
 
     /**
-     * Ends the streams of clients whose names are others since the namespaces changed: their next ones say them again.
+     * Closes the streams whose qualified names have changed with the namespace configuration. The clients then resend
+     * their settings.
      */
     public void endRenamed() {
         open.stream().filter(Stream::isRenamed).forEach(stream -> stream.close(Status.OK));
     }
 
-    /** Clients with streams that count. */
+    /** Returns the number of clients with a registered stream. */
     public int size() {
         return streams.size();
     }
@@ -278,7 +287,7 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
         return stream;
     }
 
-    /** A client gets its own names back. */
+    /** Restores the client's original, unqualified topic and group names in the response. */
     private static Settings withNamesOf(Settings told, Settings answer) {
         Settings.Builder named = answer.toBuilder();
         if (told.hasSubscription()) {
@@ -322,21 +331,27 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
         private final ServerCall<ByteString, ByteString> call;
         private final ClientHeaders headers;
         private final ClientConnection connection;
-        // Guarded by this, as are all writes: commands come from other threads than answers.
+        // Guarded by this, as are all writes to the call, because commands and responses come from different threads.
         private boolean closed;
-        /** Under which it counts; empty if it does not. */
+        /** The client key under which this stream is registered, or empty if it is unregistered. */
         private String countedAs = "";
 
         private boolean readWhenReady;
-        /** What the client said that it does; nothing before its first settings. */
+        /** The access that the client declared, or empty until its settings are accepted. */
         private volatile Optional<SessionGate.Claim> claim = Optional.empty();
-        /** As the client calls it, and whether that kept its names apart when it said them. */
+        /**
+         * The namespace that the client declared. {@code apart} is the isolated namespace that it resolved to at the
+         * time.
+         */
         private volatile String namespace = "";
 
         private volatile String apart = "";
-        /** The client waits for its settings once. */
+        /** Whether the settings response has been resent already. The client waits for it only once. */
         private boolean toldAgain;
-        /** Empty for a stream on probation, and for a remoting client, whose heartbeats are charged instead. */
+        /**
+         * The stream's memory reservation. Empty for a stream on probation, and for a remoting client, whose heartbeats
+         * are charged instead.
+         */
         private volatile Optional<TelemetryMemory> memory = Optional.empty();
 
         Stream(ServerCall<ByteString, ByteString> call, ClientHeaders headers) {
@@ -404,11 +419,14 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
         private void gone() {
             open.remove(this);
             memory.ifPresent(TelemetryMemory::release);
-            claim = Optional.empty(); // A timer can keep this stream in memory for another half minute.
+            claim =
+                    Optional
+                            .empty(); // Release the claim, because a timer can keep this stream reachable for another
+                                      // 30 s.
             countAs("");
         }
 
-        /** @param client empty if it does not count any more */
+        /** Registers this stream under a client key, or unregisters it if the key is empty. */
         private void countAs(String client) {
             String before;
             synchronized (this) {
@@ -428,7 +446,7 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
                 synchronized (this) {
                     late = closed;
                 }
-                if (late) { // It has ended meanwhile.
+                if (late) { // The stream was closed concurrently.
                     countNoLonger(client, this);
                 }
             }
@@ -503,7 +521,7 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
             String client = key(headers);
             refused.forget(client);
             boolean late = departed.remove(client);
-            // The pass over all streams may have come before this one had a claim, and left it out.
+            // endRenamed() may have skipped this stream if it ran before the claim was set.
             boolean renamed = isRenamed();
             if (!late && !renamed) {
                 sightings.seen(
@@ -529,23 +547,26 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
         }
 
         /**
-         * The client lacks a right, or its user has too many connections. Its application must hear that, and each
-         * client has another way to it.
+         * Rejects a client that lacks a permission or exceeds its connection quota. Each client type needs a different
+         * response for the error to reach the application.
          */
         private void refuse(io.argosy.proto.v2.Status why, ClientType type, TelemetryCommand answered) {
             claim = Optional.empty();
             countAs("");
             if (headers.node()) {
-                // Its start ends with this. If the stream ended, the client would open others for ever, closed or not.
+                // This status fails the client's startup. If the stream were closed, the client would reopen it
+                // forever, even after shutdown.
                 write(TelemetryCommand.newBuilder().setStatus(why).build());
             } else if (type != ClientType.PUSH_CONSUMER || headers.python()) {
-                // The next call says why. A Python client would wait for its settings without end.
+                // The client's next call returns the error. A Python client would otherwise wait for its settings
+                // forever.
                 write(answered);
             } else {
-                // Its application makes no calls. The start tries again, and hears why when it asks for the route.
+                // A push consumer's application makes no calls. The client retries its startup and gets the error from
+                // the route lookup.
                 refused.add(key(headers), why, () -> {
                     write(TelemetryCommand.newBuilder().setStatus(why).build());
-                    // Official clients put this one into their log, and not the other.
+                    // RocketMQ gRPC clients log the gRPC status, but not the status in the command.
                     close(grpcStatus(why.getCode()).withDescription(why.getMessage()));
                 });
             }
@@ -564,7 +585,10 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
             return gate.problem(headers, connection, needs).isEmpty();
         }
 
-        /** Ends the stream of a client that has lost a right: its next one is judged anew. */
+        /**
+         * Returns whether the stream is still authorized, and closes it if not. The client's next stream is authorized
+         * from scratch.
+         */
         private boolean isLetIn() {
             boolean may = claim.filter(this::may).isPresent();
             if (!may) {
@@ -581,7 +605,9 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
             });
         }
 
-        /** A client that doesn't read its answers is not read from: nothing piles up here. */
+        /**
+         * Requests the next message once the client has read the previous responses, so that responses cannot pile up.
+         */
         private void readOn() {
             synchronized (this) {
                 if (closed) {
@@ -589,7 +615,7 @@ public final class TelemetryStreams implements ServerCallHandler<ByteString, Byt
                 }
                 if (!call.isReady()) {
                     readWhenReady = true;
-                    // It may have become ready before the action was set.
+                    // The call may have become ready before the flag was set.
                     if (!call.isReady()) {
                         return;
                     }

@@ -1,5 +1,7 @@
 /**
- * Settings and telemetry streams of clients (client-plane 3), alike on brokers and name servers.
+ * Client sessions, shared by brokers and name servers. {@link TelemetryStreams} serves the clients' Telemetry streams,
+ * {@link SettingsAnswer} negotiates their settings, and {@link SessionGate} authorizes them. The code runs on network
+ * threads and must not block.
  */
 @NullMarked
 package io.argosy.server.session;
