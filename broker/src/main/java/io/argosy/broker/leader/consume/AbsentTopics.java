@@ -18,14 +18,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives from topics that do not exist yet. Where the first message creates a topic, its consumers may well start
- * earlier: they wait for the topic as they would for a message. On the loop, but for {@link #mayAppear}.
+ * Holds receive requests for topics that do not exist yet. If topics are created by their first message, consumers
+ * often start before that, and they then wait for the topic as they would for a message. Runs on the event loop, except
+ * for {@link #mayAppear}.
  */
 final class AbsentTopics {
 
     private static final Logger log = LoggerFactory.getLogger(AbsentTopics.class);
 
-    /** Named in the log, once each: a mistyped name shows nowhere else. */
+    /**
+     * Maximum number of missing topics that are logged, once each. The log is the only place that reveals a mistyped
+     * name.
+     */
     private static final int NAMED_MAX = 1000;
 
     private static final class Wait {
@@ -57,13 +61,13 @@ final class AbsentTopics {
         });
     }
 
-    /** Whether the first message, or the first dead letter, would create the topic. Any thread. */
+    /** Returns whether the first message, or the first dead-letter message, would create the topic. Thread-safe. */
     boolean mayAppear(String topic) {
         return ResourceNames.isDeadLetters(topic)
                 || (consuming.config().topicsAppear() && ResourceNames.creatable(topic));
     }
 
-    /** @param again the receive from its beginning, for when the topic is there */
+    /** @param again restarts the receive request once the topic exists */
     void await(
             String topic, String group, ByteBudget slots, long untilNanos, PendingRequest completion, Runnable again) {
         if (topics.topic(topic).isPresent()) {

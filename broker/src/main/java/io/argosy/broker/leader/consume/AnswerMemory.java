@@ -6,17 +6,17 @@ import io.argosy.server.listener.ByteBudget;
 import java.util.Optional;
 
 /**
- * Memory for the messages of one answer: taken before they are loaded, and given back when the answer is on its way,
- * where it counts until its client has read it. How long a message is shows only when it is loaded, so that at first
- * little is taken. Used by one thread at a time.
+ * Reserves memory for the messages of one response. The memory is reserved before the messages are loaded and released
+ * when the response is passed to the transport, which accounts for it until the client has read it. Message sizes are
+ * unknown before loading, so the first reservation is small. Used by one thread at a time.
  */
 final class AnswerMemory {
 
-    /** What an answer without memory says. */
+    /** The error text for a request that obtains no memory. */
     static final String NONE =
             "the memory for responses is exhausted by responses that clients have not read; try again";
 
-    /** Taken at first, of what is free: many load at the same moment. */
+    /** The first reservation is the free memory divided by this number, because many responses load concurrently. */
     private static final int FREE_PARTS = 16;
 
     private final ByteBudget budget;
@@ -25,20 +25,20 @@ final class AnswerMemory {
     private long takenBytes;
     private Optional<EventLoop.Timer> timeout = Optional.empty();
 
-    /** @param bytesMax soft bound of an answer */
+    /** @param bytesMax the soft size limit of a response */
     AnswerMemory(ByteBudget budget, int bytesMax) {
         this.budget = budget;
         this.bytesMax = bytesMax;
     }
 
-    /** @return false if there is none now: {@link #await} it */
+    /** Reserves memory. Returns false if none is available; the caller must then call {@link #await}. */
     boolean take() {
         if (takenBytes > 0) {
             return true;
         }
         long bytes = neededBytes > 0 ? neededBytes : budget.share(bytesMax, FREE_PARTS);
         if (!budget.take(bytes)) {
-            // Perhaps the messages are small.
+            // Try a smaller reservation, which suffices if the messages are small.
             bytes = Math.min(bytes, ByteBudget.SMALL_BYTES_MAX);
             if (neededBytes > 0 || !budget.take(bytes)) {
                 neededBytes = Math.max(neededBytes, bytes);
@@ -49,13 +49,14 @@ final class AnswerMemory {
         return true;
     }
 
-    /** How much to load; the message that crosses it is the last. */
+    /** Returns the number of bytes to load. Loading stops after the message that crosses this limit. */
     long loadBytesMax() {
         return takenBytes;
     }
 
     /**
-     * @return false if so much finds no room: then what was loaded must go, and {@link #await} knows how much is needed
+     * Grows the reservation to the loaded size. If that fails, the caller must discard the loaded messages, and
+     * {@link #await} waits for the full size.
      */
     boolean holds(long loadedBytes) {
         long more = loadedBytes - takenBytes;
@@ -79,9 +80,9 @@ final class AnswerMemory {
     }
 
     /**
-     * Waits, and takes the memory that the answer needs; on the loop, as are both actions.
+     * Waits until the memory for the response is reserved. This method and both callbacks run on the event loop.
      *
-     * @param over runs instead if it does not come in time, or the client is gone
+     * @param over runs instead of {@code taken} if the wait times out or the client cancels the request
      */
     void await(EventLoop loop, long untilNanos, PendingRequest completion, Runnable taken, Runnable over) {
         long bytes = neededBytes;

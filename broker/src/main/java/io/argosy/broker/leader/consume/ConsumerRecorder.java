@@ -32,7 +32,7 @@ public final class ConsumerRecorder {
     private final Executor workers;
     private final InstantSource clock;
 
-    /** Changes of {@link #pendingTerm} that are not applied yet, the oldest first. */
+    /** The changes made in {@link #pendingTerm} that are not applied yet, oldest first. */
     private final Map<UUID, RecordConsumers.Change> pending = new LinkedHashMap<>();
 
     private long pendingTerm;
@@ -63,7 +63,7 @@ public final class ConsumerRecorder {
         return leadership.view().term();
     }
 
-    /** Returns 0 if there is no such record. */
+    /** Returns the value of a record, or 0 if it does not exist. */
     public synchronized long get(UUID digest) {
         dropChangesOfEarlierTerm();
         RecordConsumers.Change change = pending.get(digest);
@@ -118,7 +118,7 @@ public final class ConsumerRecorder {
         });
     }
 
-    /** Drops the older half at once, so that the cost of finding the user is shared by many changes. */
+    /** Drops the older half of the changes of the user who has the most. Dropping many at once amortizes the search. */
     private void dropOldChangesOfBusiestUser() {
         List<RecordConsumers.Change> changes = Collections.max(
                 pending.values().stream()

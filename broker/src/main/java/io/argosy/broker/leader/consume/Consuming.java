@@ -68,22 +68,22 @@ import java.util.function.Function;
 import java.util.function.LongFunction;
 
 /**
- * What consumers call, at the leader. One loop thread owns what the leader knows ahead of the log; loading and encoding
- * of messages happen on the workers.
+ * Assembles the leader's consumer APIs, and implements the operators' commands on consumer groups. One event loop
+ * thread owns the state that is not yet replicated. Worker threads load and encode messages.
  */
 public final class Consuming implements AutoCloseable, DeadLetterCalls {
 
     private static final long SWEEP_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
-     * What consuming stands on.
+     * The dependencies of {@link Consuming}.
      *
      * @param brokerGroup the name of this broker group
-     * @param workers a few threads that may wait for the store and encode messages
-     * @param answerBytes memory for answers, shared with everything else that clients read
-     * @param memory for what is known of messages while this replica leads
-     * @param filtersKept whether the log may say which filters there are
-     * @param usersNamed whether it may name the user of a client
+     * @param workers a small thread pool that may block on the store and encodes messages
+     * @param answerBytes the memory budget for responses, shared with all other client reads
+     * @param memory the memory for tracking messages while this replica is the leader
+     * @param filtersKept whether the feature level allows consumers' filters to be replicated
+     * @param usersNamed whether the feature level allows log entries to name a client's user
      */
     public record Parts(
             RaftNode raft,
@@ -103,13 +103,14 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
             InstantSource clock) {}
 
     /**
-     * The end of attempts, and what comes then.
+     * The feature switches and settings for failed delivery attempts.
      *
-     * @param end whether they have one: all replicas must know what follows
-     * @param failuresKept whether the log may say why a consumer refused a message
-     * @param groupsWait whether groups in which everything fails may wait: operators must be able to switch that off
+     * @param end whether delivery attempts are limited, which requires that all replicas support dead-letter queues
+     * @param failuresKept whether log entries may include the reason for a negative acknowledgement
+     * @param groupsWait whether a consumer group may back off when all its messages fail, which requires that operators
+     *     can disable the backoff
      * @param ackTimeouts whether the feature level has acknowledgement timeouts and renewable leases
-     * @param letterRetention of topics for dead letters
+     * @param letterRetention the retention period of dead-letter topics
      */
     public record Attempts(
             BooleanSupplier end,
@@ -133,20 +134,26 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
 
     private final GroupPolicies policies;
     private final Leases leases;
-    /** A consumer has asked for messages, so the loop is told of each new one. */
+    /** Whether a consumer has requested messages. Only then is the event loop notified of new messages. */
     private volatile boolean consumed;
 
-    /** Whether a group has consumers of another kind in a topic, which alone get its messages then. */
+    /**
+     * Tests whether remoting consumers of a group read a topic. The group's other consumers then receive nothing from
+     * it.
+     */
     private volatile BiPredicate<String, String> readElsewhere = (group, topic) -> false;
 
     private volatile RemotingConsumers remoting = RemotingConsumers.NONE;
 
     private volatile Function<String, List<Place>> elsewhere = topic -> List.of();
 
-    /** One unit for each waiting call. */
+    /** Limits the number of long-polling requests; each takes one unit. */
     private final ByteBudget parkingSlots;
 
-    /** What the log calls a client that has messages: replicas of a lower feature level know its id alone. */
+    /**
+     * Returns the name under which leases record a client. Below the required feature level, this is the bare client
+     * ID.
+     */
     String holder(Caller caller) {
         return parts.usersNamed().getAsBoolean() ? caller.client() : caller.clientId();
     }
@@ -224,9 +231,10 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
     }
 
     /**
-     * Starts the loop. Create it before the first entry is applied: it listens for new messages.
+     * Creates the service and starts its event loop. Call this before the first entry is applied, because the service
+     * listens for new messages.
      *
-     * @param loop not started yet; {@link #close} closes it
+     * @param loop an event loop that is not started yet; {@link #close} closes it
      */
     public static Consuming start(
             Parts parts, ConsumeConfig config, QueueIndex index, QueueReader reader, EventLoop loop) {
@@ -236,16 +244,17 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         return consuming;
     }
 
-    /** Stops the loop; calls that wait get no answer any more. */
+    /** Stops the event loop. Pending requests get no response. */
     @Override
     public void close() {
         loop.close();
     }
 
     /**
-     * So much time passes at once: leases end, where they would move along with a clock that jumps. Any thread.
+     * Skips time for an application's test. Leases expire accordingly, whereas an ordinary clock jump would shift them.
+     * Thread-safe.
      *
-     * @param moveClock adds the time to the clock; run on the loop, so that no lease sees the one without the other
+     * @param moveClock advances the clock; runs on the event loop, so that the clock and the leases change atomically
      */
     public CompletableFuture<Void> pass(Duration time, Runnable moveClock) {
         return CompletableFuture.runAsync(
@@ -256,7 +265,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
                 loop::execute);
     }
 
-    /** @param places of a topic in other broker groups */
+    /** @param places returns the locations of a topic in other broker groups */
     public void sharesWithOtherGroups(Function<String, List<Place>> places) {
         elsewhere = places;
     }
@@ -265,12 +274,15 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         return elsewhere.apply(topic);
     }
 
-    /** While this holds for a group and a topic, receives of the group get nothing of it. */
+    /**
+     * Sets the test for whether remoting consumers of a group read a topic. While they do, receive requests return
+     * nothing.
+     */
     public void leaveTo(BiPredicate<String, String> others) {
         readElsewhere = others;
     }
 
-    /** Pulls and commits of remoting consumers are reported to the argument from now on. */
+    /** Sets the listener for the pulls and commits of remoting consumers. */
     public void track(RemotingConsumers consumers) {
         remoting = consumers;
     }
@@ -284,8 +296,9 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
     }
 
     /**
-     * A group that begins at the end begins now in these topics, unless it has begun. A simple consumer asks one broker
-     * group after the other, and would miss what comes to this one before its turn. Any thread.
+     * Fixes the start offsets in these topics now, if the group starts at the latest message and has no offsets yet. A
+     * simple consumer polls broker groups in turn, and would otherwise miss messages that arrive here before its first
+     * poll. Thread-safe.
      */
     public void begin(String group, Set<String> topics) {
         if (!policies.startsAtTheEnd(group)) {
@@ -302,12 +315,14 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         }
     }
 
-    /** Notes that a pull or remoting consumer of the group subscribes to the topic, which may not exist. Any thread. */
+    /**
+     * Records that a pull or remoting consumer of the group subscribes to the topic, which may not exist. Thread-safe.
+     */
     public void subscribed(String group, String topic) {
         starts.subscribed(group, topic);
     }
 
-    /** Returns where the consumers that this replica serves by offset last read. */
+    /** Returns the last read offsets of the pull and remoting consumers that this replica serves. */
     public ReadPositions positions() {
         return positions;
     }
@@ -316,7 +331,10 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         return starts;
     }
 
-    /** Runs the action once the group is in the log, or ends the request if that fails. Any thread. */
+    /**
+     * Creates the consumer group if necessary and then runs the action. Fails the request if the creation fails.
+     * Thread-safe.
+     */
     public void withGroup(String group, PendingRequest completion, Runnable action) {
         if (parts.applied().exists(group)) {
             action.run();
@@ -330,12 +348,17 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         });
     }
 
-    /** Runs the action on the loop if this replica leads, and otherwise ends the request. Any thread. */
+    /**
+     * Runs the action on the event loop if this replica is the leader, and otherwise fails the request. Thread-safe.
+     */
     void onLeaderLoop(PendingRequest completion, Runnable action) {
         term.executeAsLeader(action, completion::notLeader);
     }
 
-    /** Runs the action on a worker after a quorum has confirmed the leadership. Requests share a round. Any thread. */
+    /**
+     * Runs the action on a worker after a quorum has confirmed the leadership. Concurrent requests share one
+     * confirmation. Thread-safe.
+     */
     void afterQuorumRound(PendingRequest completion, Runnable action) {
         onLeaderLoop(completion, () -> {
             CompletableFuture<Void> unused = term.confirmation()
@@ -348,7 +371,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         });
     }
 
-    /** Runs the action once all proposed changes are committed, or ends the request if that fails. */
+    /** Runs the action once all proposed changes are committed, or fails the request if they are not. */
     void whenCommitted(PendingRequest completion, Runnable action) {
         proposer.answer(outcome -> {
             if (outcome.isDone()) {
@@ -373,7 +396,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         return new OffsetCalls(this);
     }
 
-    /** For messages that are acknowledged together with what was made of them. */
+    /** Returns the service that reserves input messages for an atomic send that also acknowledges them. */
     public Inputs inputs() {
         InputClaims claims = new InputClaims(this);
         return (inputs, context, answer) -> {
@@ -382,30 +405,30 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         };
     }
 
-    /** How a group goes on elsewhere. */
+    /** How an operator changes the offset of a consumer group. */
     public enum Move {
-        /** What it knew of the queue is forgotten. */
+        /** Discards the group's leases and acknowledgements in the queue. */
         SEEK,
-        /** Leases and acknowledgements after the new place stay as they are. */
+        /** Keeps the leases and acknowledgements after the new offset. */
         SKIP
     }
 
     /**
-     * Forgets the group and its progress, after everything that was decided for it is in the log. Refused while a
-     * consumer waits for messages of the group. Any thread.
+     * Deletes a consumer group and its offsets, after all its pending changes are committed. Rejected while a consumer
+     * of the group is long polling. Thread-safe.
      */
     public void deleteGroup(String group, Consumer<Outcome<?>> answer) {
         deleteGroup(group, 0, answer);
     }
 
-    /** @param untilMillis it can come back until then; 0 for never */
+    /** @param untilMillis the time until which the deletion can be undone; 0 if it is permanent */
     public void deleteGroup(String group, long untilMillis, Consumer<Outcome<?>> answer) {
         exchange(group, nonce -> new DeleteGroup(parts.clock().millis(), group, nonce, untilMillis), answer);
     }
 
     /**
-     * A deleted group comes back under the name; refused as {@link #deleteGroup} is. What is done has an {@link
-     * Undo.Result}. Any thread.
+     * Restores a deleted consumer group under the name. Rejected in the same cases as {@link #deleteGroup}. A
+     * successful outcome carries an {@link Undo.Result}. Thread-safe.
      */
     public void undeleteGroup(int groupId, String name, Undo.Step step, Consumer<Outcome<?>> answer) {
         long now = parts.clock().millis();
@@ -415,7 +438,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
                 answer);
     }
 
-    /** @param command after which the name is that of another group, or of none; made of a new nonce */
+    /** @param command builds, from a new nonce, the command that deletes or replaces the group with this name */
     private void exchange(String group, LongFunction<Command> command, Consumer<Outcome<?>> answer) {
         term.executeAsLeader(
                 () -> {
@@ -441,8 +464,8 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
     }
 
     /**
-     * The group forgets the topic, after everything that was decided for it is in the log. Refused while a consumer
-     * waits for messages of it. Any thread.
+     * Deletes a consumer group's offsets in a topic, after all its pending changes are committed. Rejected while a
+     * consumer of the group is long polling the topic. Thread-safe.
      */
     public void forgetTopic(String group, int topicId, Consumer<Outcome<?>> answer) {
         LiveTerm.Key key = new LiveTerm.Key(group, topicId);
@@ -460,7 +483,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
                         } else if (term.isSuspended(key)) {
                             proposeToForget(key, answer);
                         } else {
-                            answer.accept(ChangeProposer.NOT_LEADER); // Its term ended meanwhile.
+                            answer.accept(ChangeProposer.NOT_LEADER); // The leader's term has ended in the meantime.
                         }
                     });
                 },
@@ -478,10 +501,11 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
     }
 
     /**
-     * Sets where the group goes on, after everything that was decided for it is in the log. It gets nothing of the
-     * topic meanwhile. After {@link Outcome.Later} it still happens if this leader stays. Any thread.
+     * Sets a consumer group's offsets, after all its pending changes are committed. Delivery from the topic is
+     * suspended in the meantime. After {@link Outcome.Later}, the change still takes effect unless the leader changes.
+     * Thread-safe.
      *
-     * @param offsets by queue
+     * @param offsets the new offsets by queue ID
      */
     public void seek(String group, int topicId, Move move, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
         LiveTerm.Key key = new LiveTerm.Key(group, topicId);
@@ -495,17 +519,17 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
                     proposer.answer(outcome -> {
                         if (!outcome.isDone()) {
                             term.resume(key);
-                            // Nothing was asked of the log yet, so it will not happen later.
+                            // The seek has not been proposed, so it cannot take effect later.
                             answer.accept(outcome.isLater() ? new Outcome.Unknown<>() : outcome);
                             return;
                         }
                         if (!term.isSuspended(key)) {
-                            // Its term ended meanwhile, whether it leads again or not.
+                            // The leader's term has ended in the meantime, even if it was elected again.
                             answer.accept(ChangeProposer.NOT_LEADER);
                             return;
                         }
                         long handlesFrom = term.nextNonce();
-                        // Older programs would take a stale lease for one that is good.
+                        // Older broker versions would treat a stale lease as valid.
                         boolean inOrder = policies.filtersAreKept()
                                 && parts.topics()
                                         .topic(topicId)
@@ -558,11 +582,11 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
     }
 
     /**
-     * Moves messages that are about to be deleted to the dead letters of groups that have had them and did not
-     * acknowledge them; runs the action after that, or when it has taken too long. Any thread.
+     * Dead-letters the delivered but unacknowledged messages that retention is about to delete. Runs the action when
+     * that is done or has timed out. Thread-safe.
      *
-     * @param deleted with the first offset that stays
-     * @param full there is no room for letters
+     * @param deleted the affected queues, each with the first offset that is retained
+     * @param full tests whether the log has no space for dead-letter messages
      */
     public void expire(Map<QueueRef, Long> deleted, BooleanSupplier full, Runnable then) {
         if (deleted.isEmpty() || !policies.attemptsEnd()) {
@@ -573,18 +597,22 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         Expiring.begin(deadLetters, deleted, full, then);
     }
 
-    /** Which filters of the group count although no consumer has them, and what waits for them. Any thread. */
+    /** Lists the group's filters that still apply although no consumer uses them, with their backlog. Thread-safe. */
     public void absentFilters(String group, Consumer<List<AbsentFilter>> answer) {
         KeptMessages.count(leases, group, answer);
     }
 
-    /** How many of those are filters of the topic. Any thread. */
+    /**
+     * Returns the number of the group's filters in the topic that still apply although no consumer uses them.
+     * Thread-safe.
+     */
     public int countAbsentFilters(String group, TopicView topic) {
         return KeptMessages.filters(leases, group, topic);
     }
 
     /**
-     * Runs the action on a worker once all that was decided so far can be seen; at once if this replica does not lead.
+     * Runs the action on a worker once all pending changes are applied, or immediately if this replica is not the
+     * leader.
      */
     public void whenSettled(Runnable action) {
         Runnable onWorker = () -> parts.workers().execute(action);
@@ -597,21 +625,21 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
                         command,
                         Object.class,
                         outcome -> loop.execute(() -> {
-                            // Consumers that came meanwhile looked at the old progress.
+                            // Consumers that arrived in the meantime have loaded the old group's offsets.
                             term.groupDeleted(group);
                             answer.accept(outcome);
                         }));
     }
 
-    /** Notifies the loop of new messages from now on. A request must call this before it looks at a queue. */
+    /** Starts to notify the event loop of new messages. A request must call this before it reads a queue. */
     void watchQueues() {
         consumed = true;
     }
 
-    /** New messages can be read; on the applier thread. */
+    /** Notifies waiting consumers that a queue has new messages. Called on the applier thread. */
     void advanced(int topicId, int queueId, long maxOffset) {
         if (!consumed) {
-            return; // Followers, mostly: waking the loop for each run would cost them more than applying it.
+            return; // Typical for followers, where waking the loop for each batch would cost more than applying it.
         }
         loop.execute(() -> {
             term.advanced(topicId, queueId, maxOffset);
@@ -619,7 +647,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         });
     }
 
-    // ---- for the calls ----
+    // ---- for the request handlers ----
 
     Parts parts() {
         return parts;
@@ -629,12 +657,14 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         return parts.clock().millis();
     }
 
-    /** Returns the operator's pause of the consumer group; empty if it is not paused now. Any thread. */
+    /** Returns the operator's pause of the consumer group; empty if the group is not paused. Thread-safe. */
     Optional<Pause> pause(String group) {
         return policies.pause(group, nowMillis());
     }
 
-    /** Rejects the request if too many changes are waiting for the log, and returns whether it did. On the loop. */
+    /**
+     * Rejects the request if too many changes await replication, and returns whether it did. Runs on the event loop.
+     */
     boolean rejectIfOverloaded(PendingRequest completion) {
         if (!proposer.overloaded()) {
             return false;
@@ -647,12 +677,15 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         return leases.scout();
     }
 
-    /** Whether a message is not delivered to the group again if this attempt fails. Any thread. */
+    /** Returns whether this is the last delivery attempt that the consumer group allows. Thread-safe. */
     public boolean isLastAttempt(String group, int attempt) {
         return policies.isLast(group, attempt);
     }
 
-    /** Empty unless this replica leads, and everything fails that the group gets of the topic. Any thread. */
+    /**
+     * Returns the group's backoff in the topic; empty unless this replica is the leader and all messages fail.
+     * Thread-safe.
+     */
     public Optional<Outage.Waiting> waiting(String group, int topicId) {
         return term.waiting(new LiveTerm.Key(group, topicId));
     }
@@ -673,7 +706,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         return loop;
     }
 
-    /** This one, as it stands in handles. */
+    /** Returns the hash that identifies this broker group in receipt handles. */
     int brokerGroup() {
         return brokerGroup;
     }
@@ -690,12 +723,12 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         return term;
     }
 
-    /** Returns the caller's share of the slots for waiting calls; a call takes one. */
+    /** Returns the caller's share of the slots for long-polling requests. */
     ByteBudget parkingSlots(Caller caller) {
         return parkingSlots.of(caller.identity().user());
     }
 
-    // ---- on the loop ----
+    // ---- on the event loop ----
 
     private void failed(LiveTerm.Failed message) {
         deadLetters.add(new DeadLetters.Dead(
@@ -719,7 +752,10 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         }
     }
 
-    /** Finds clients that were gone before this replica led, so that their end was never reported here. */
+    /**
+     * Runs periodic maintenance. It also releases the leases of clients that left before this replica became the
+     * leader, since their departure was never reported here.
+     */
     private void sweep() {
         Set<String> clients = new TreeSet<>();
         term.rooms().forEach(room -> clients.addAll(room.subscription.held.autoRenewingClients()));

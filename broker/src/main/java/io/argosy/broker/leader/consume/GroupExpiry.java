@@ -19,19 +19,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds consumer groups that are not used: they had no client and no change of progress for the whole time. Full topics
- * keep no messages for them any more. They are removed once that makes no difference to a consumer that comes back:
- * when no operator has made settings for them, and no message is stored that they have had.
+ * Expires consumer groups that have had no client and no offset change for the expiry period. Full topics no longer
+ * retain messages for an expired group. The group is deleted once a returning consumer could not notice the difference:
+ * it has no operator settings, and no message that it received is still stored.
  *
- * <p>Each replica counts from its start on, so that a change of the leader does not begin the time again. {@link
- * #check} belongs to one thread.
+ * <p>Each replica measures inactivity from its own start, so a leader change does not restart the period. Only one
+ * thread may call {@link #check}.
  */
 public final class GroupExpiry {
 
     private static final Logger log = LoggerFactory.getLogger(GroupExpiry.class);
     private static final long LOOK_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** How the group's progress stood when it last changed or had a client. */
+    /** A group's change counter, and the time when the group last changed or had a client. */
     private record Used(long changes, long nanos) {}
 
     private final Duration expiry;
@@ -47,10 +47,10 @@ public final class GroupExpiry {
     private long notActiveNanos;
 
     /**
-     * @param expiry zero keeps all groups for ever
-     * @param active whether this replica leads, and the group of replicas can delete consumer groups
-     * @param clients that live, of a consumer group
-     * @param deletion what deletes a group
+     * @param expiry the inactivity period; zero disables expiry
+     * @param active whether this replica is the leader and the feature level allows consumer groups to be deleted
+     * @param clients returns the live clients of a consumer group
+     * @param deletion deletes a consumer group
      */
     public GroupExpiry(
             Duration expiry,
@@ -71,12 +71,12 @@ public final class GroupExpiry {
         this.notActiveNanos = nanoClock.getAsLong();
     }
 
-    /** The group was not used for the whole time. Any thread. */
+    /** Returns whether the group has been inactive for the expiry period. Thread-safe. */
     public boolean isExpired(String group) {
         return expired.contains(group);
     }
 
-    /** Looks once a minute, however often it is called. */
+    /** Checks all consumer groups, at most once a minute. */
     public void check() {
         long now = nanoClock.getAsLong();
         if (!active.getAsBoolean()) {
@@ -87,9 +87,9 @@ public final class GroupExpiry {
             return;
         }
         lookedNanos = now;
-        // A new leader hears of the clients of other replicas within that time.
+        // A new leader learns about the clients of other replicas within the grace period.
         boolean knowsClients = now - notActiveNanos >= ClientRegistry.GRACE.toNanos();
-        // Which letters have gone back is remembered as long as there are letters.
+        // Redrive groups record which dead-letter messages were redriven, so they never expire.
         List<String> names = groups.groups().stream()
                 .filter(name -> !name.startsWith(ResourceNames.REDRIVE_PREFIX))
                 .toList();
@@ -116,7 +116,7 @@ public final class GroupExpiry {
         }
         if (!groups.settings(group).matter(clock.millis()) && !groups.hadWhatIsStored(group)) {
             log.info("removing an inactive consumer group that has no retained messages left group={}", group);
-            // If a consumer came at this moment, the time begins again.
+            // If a consumer arrives now and prevents the deletion, the period restarts.
             used.remove(group);
             deletion.accept(group);
         }

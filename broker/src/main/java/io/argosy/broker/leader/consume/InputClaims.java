@@ -19,17 +19,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Holds messages for their consumers until an entry acknowledges them together with what was made of them. */
+/**
+ * Extends the leases of consumed messages until an atomic send acknowledges them in the same log entry as its output.
+ */
 record InputClaims(Consuming consuming) implements Inputs {
 
-    /** Longer than any entry takes, or is tried. */
+    /** The lease extension, which is longer than any log entry takes to commit, including retries. */
     private static final long HOLD_MILLIS = 60_000;
 
     private static final int ROOMS_MAX = 100;
 
     private record Place(String group, TopicView topic) {}
 
-    /** Those of one group in one topic. */
+    /** The receipt handles of one consumer group in one topic. */
     private record Part(Place place, List<ReceiptHandle> handles) {}
 
     private record Held(Place place, ReceiptHandle handle) {}
@@ -99,7 +101,7 @@ record InputClaims(Consuming consuming) implements Inputs {
                         input.handle.offset(),
                         input.handle.nonce()))
                 .toList();
-        // What the entry says of the leases must be what the log says by then.
+        // The entry refers to these leases, so they must be committed before it.
         consuming.proposer().answer(outcome -> {
             if (outcome.isDone()) {
                 answer.accept(new Claim.Held(leases, () -> settled(held)));
@@ -111,7 +113,10 @@ record InputClaims(Consuming consuming) implements Inputs {
         });
     }
 
-    /** Another consumer may have got one of the messages meanwhile, or its time was renewed: the log decides. */
+    /**
+     * Applies the committed acknowledgements to the leader's state, even if a lease was renewed or reassigned
+     * meanwhile.
+     */
     private void settled(List<Held> held) {
         LiveTerm term = consuming.term();
         Runnable nextLeaderKnows = () -> {};

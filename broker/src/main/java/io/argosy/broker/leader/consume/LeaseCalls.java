@@ -119,8 +119,9 @@ record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements Mes
     }
 
     /**
-     * Completes an acknowledgement or a renewal. An invalid handle also waits for the log, because it may result from a
-     * change that is never replicated. The consumer then drops the message, so a deposed leader must not report it.
+     * Completes an acknowledgement or a renewal. Invalid handles also require a leadership confirmation, because they
+     * may result from a change that is never replicated. The consumer then drops the message, so a deposed leader must
+     * not report them.
      */
     private void complete(BitSet invalid, Completion<BitSet> completion) {
         Runnable respond = () -> completion.complete(invalid);
@@ -286,7 +287,7 @@ record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements Mes
         } else if (outcome instanceof Outcome.NotLeader) {
             completion.notLeader();
         } else {
-            // The next leader could find that this handle was replaced by one that no client received.
+            // Do not retry at the next leader: it could find the handle replaced by one that no client received.
             completion.reject(
                     ErrorCode.HA_NOT_AVAILABLE, outcome.isLater() ? LOG_BUSY : "leadership changed, outcome unknown");
         }

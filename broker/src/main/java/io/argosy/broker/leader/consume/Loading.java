@@ -9,12 +9,15 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** The messages of a hand-out on their way into memory, as many as go into one answer. One thread at a time. */
+/**
+ * Loads the messages of a {@link HandOut} from the log, as many as fit in one response. Used by one thread at a time.
+ */
 final class Loading {
 
     /**
-     * Node.js, and Go up to 5.1.2, take 4 MiB at once and lose the whole answer if one message has more. What the
-     * server adds to a message is less than 1 KiB.
+     * The size above which a message is sent in a response of its own. The Node.js client, and the Go client up to
+     * 5.1.2, accept at most 4 MiB and discard the whole response if one message is larger. The server adds less than 1
+     * KiB to a message.
      */
     private static final int CROWD_BYTES_MAX = (4 << 20) - 1024;
 
@@ -33,7 +36,7 @@ final class Loading {
         this.memory = memory;
     }
 
-    /** Of the hand-out's n-th slice, from its first message on. */
+    /** Returns the loaded messages of the slice with this index, starting at its first message. */
     List<StoredMessage> messages(int slice) {
         return slice < loaded.size() ? loaded.get(slice) : List.of();
     }
@@ -43,12 +46,12 @@ final class Loading {
         return loaded.stream().flatMap(List::stream);
     }
 
-    /** Not even the first message found room. */
+    /** Returns whether there was no memory even for the first message. */
     boolean foundNoMemory() {
         return foundNoMemory;
     }
 
-    /** Slice after slice, so that the bytes of one answer stay bounded. */
+    /** Loads one slice at a time, so that the size of the response stays bounded. */
     CompletableFuture<Loading> go() {
         int next = loaded.size();
         if (next == handOut.slices().size() || (bytes >= memory.loadBytesMax() && next > 0)) {
@@ -84,7 +87,7 @@ final class Loading {
         return message.bytes().remaining() > CROWD_BYTES_MAX;
     }
 
-    /** The messages that can go in one answer, from the first one on. */
+    /** Returns the longest prefix of the messages that can share a response. */
     private static List<StoredMessage> together(List<StoredMessage> messages, boolean first) {
         for (int i = 0; i < messages.size(); i++) {
             if (travelsAlone(messages.get(i))) {

@@ -11,32 +11,27 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Where an operator lets a group go on in one queue, as the log is told.
+ * Translates an operator's seek or skip in one queue into the changes to replicate.
  *
- * <p>Where messages come in order, consumers may be at work on some at that moment. Those keep their places, with stale
- * leases, so that their message groups wait, under the next leader too. The ones before the new place are all that is
- * left there:
- *
+ * <p>In an ordered topic, consumers may be processing messages at that moment. Those messages keep stale leases, which
+ * block their message groups, also under the next leader. Before the new offset, only they remain unacknowledged:
  * <pre>
- *                      new place
+ *                                                         new offset
  * acknowledged  [stale]  acknowledged  [stale]  acknowledged | untouched  [stale]  untouched
  *               base
  * </pre>
  *
- * @param handlesFrom receipt handles with lower nonces acknowledge nothing after a seek
+ * @param handlesFrom the lowest nonce of a receipt handle that is valid after a seek
  */
 record NewPlace(Move move, long offset, long handlesFrom) {
 
-    /**
-     * Messages before the new place for which the rest of their message groups waits. The seek must fit into one entry
-     * with them.
-     */
+    /** Maximum number of stale leases before the new offset. They must fit in one log entry with the seek. */
     static final int SKIPPED_MAX = 8192;
 
-    /** So far before the new place they can lie: what was between them is one bit each in the store. */
+    /** Maximum distance of a stale lease before the new offset. Each offset in between takes one bit in the store. */
     static final long SPAN_MAX = 1 << 26;
 
-    /** If no consumer is at work, or messages come in any order. */
+    /** Returns the change for an unordered topic, or for a queue without in-flight messages. */
     ProgressChange change() {
         return changeTo(offset);
     }
@@ -56,7 +51,7 @@ record NewPlace(Move move, long offset, long handlesFrom) {
         return move == Move.SEEK ? new ProgressChange.Sought(base, handlesFrom) : new ProgressChange.Skipped(base);
     }
 
-    /** Where messages come in order. */
+    /** Returns the changes for a queue of an ordered topic. */
     List<ProgressChange> changes(QueueProgress progress, long nowMillis) {
         NavigableMap<Long, Lease> inWork = new TreeMap<>(progress.leases());
         inWork.values().removeIf(lease -> !lease.isInWork(nowMillis));

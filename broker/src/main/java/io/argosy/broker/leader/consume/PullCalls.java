@@ -58,7 +58,7 @@ final class PullCalls implements QueueReads {
         consuming.onLeaderLoop(completion, pull::read);
     }
 
-    // ---- on the loop ----
+    // ---- on the event loop ----
 
     void advanced(int topicId, int queueId, long maxOffset) {
         List<Pull> ready = new ArrayList<>();
@@ -82,7 +82,7 @@ final class PullCalls implements QueueReads {
         });
     }
 
-    /** Ids of topics that pulls wait for. */
+    /** Returns the IDs of the topics that have waiting pulls. */
     Set<Integer> waitingTopics() {
         Set<Integer> topics = new HashSet<>();
         waiting.keySet().forEach(queue -> topics.add(queue.topicId));
@@ -116,7 +116,7 @@ final class PullCalls implements QueueReads {
 
         private final long requested;
 
-        /** Where it goes on: what a filter has decided about lies below. One thread at a time. */
+        /** The next offset to read; the filter has rejected the messages before it. Written by one thread at a time. */
         private volatile long from;
 
         private final int messagesMax;
@@ -125,7 +125,7 @@ final class PullCalls implements QueueReads {
         private final AnswerMemory memory;
         private Optional<EventLoop.Timer> timeout = Optional.empty();
         private boolean parked;
-        /** This replica led when it was asked. */
+        /** Whether a quorum has confirmed the leadership since the request arrived. */
         private volatile boolean confirmed;
 
         Pull(PullRequest request, CallContext context, Completion<PullResult> completion) {
@@ -152,7 +152,7 @@ final class PullCalls implements QueueReads {
                     consuming.parts().answerBytes().of(context.identity().user()), ConsumeConfig.ANSWER_BYTES_MAX);
         }
 
-        /** After it has waited. */
+        /** Resumes the pull after a wait, if the caller still has the permission. */
         void readOn() {
             Optional<BrokerError> lost = consuming.parts().uses().lostRight(context, topic.name(), group);
             if (lost.isPresent()) {
@@ -187,7 +187,7 @@ final class PullCalls implements QueueReads {
             }
             reader.ifPresent(own -> own.read(requested, from));
             if (from > max && !confirmed) {
-                // A leader that was replaced does not know how far the queue goes: the client would go back.
+                // A deposed leader does not know the end of the queue, and would make the client rewind.
                 consuming.afterQuorumRound(completion, () -> {
                     confirmed = true;
                     load();
@@ -222,7 +222,10 @@ final class PullCalls implements QueueReads {
             }
         }
 
-        /** A remoting consumer logs the error and retries. A pull consumer would throw it to the application. */
+        /**
+         * Responds for a paused group. A remoting consumer gets an error, which it logs before it retries. A pull
+         * consumer would throw an error to the application, so it gets an empty response.
+         */
         private void paused(Pause pause) {
             if (remoting) {
                 completion.reject(ErrorCode.FORBIDDEN, ReceiveCall.paused(pause));

@@ -12,7 +12,7 @@ import java.util.Optional;
  */
 public final class ReadPositions {
 
-    /** About 150 bytes each. */
+    /** Maximum number of tracked positions, which take about 150 bytes each. */
     private static final int POSITIONS_MAX = 50_000;
 
     /** Added to the topic ID in a consumer record while the client may still commit an offset of a deleted topic. */
@@ -22,12 +22,12 @@ public final class ReadPositions {
     private static final long UNKNOWN_OFFSET = Long.MAX_VALUE;
 
     /**
-     * The client continues at an offset from {@code requested} to {@code next}, depending on whether the response
-     * reached it.
+     * A client's last read. The client continues at an offset from {@code requested} to {@code next}, depending on
+     * whether the response reached it.
      *
-     * @param deletedOffset where the client was in the deleted topic; 0 once it has read as far in this one
+     * @param deletedOffset the client's offset in the deleted topic; 0 once it has passed that offset in the new topic
      * @param redirected whether the next leader must expect commits of the deleted topic from this client
-     * @param term in which a remoting consumer read; it may have read on under another leader since
+     * @param term the Raft term in which a remoting consumer read; it may have continued under another leader since
      */
     private record Position(int topicId, long requested, long next, long deletedOffset, boolean redirected, long term) {
 
@@ -39,7 +39,7 @@ public final class ReadPositions {
     private final RecentEntries<Position> positions = new RecentEntries<>(POSITIONS_MAX);
     private volatile Optional<ConsumerRecorder> recorder = Optional.empty();
 
-    /** Replicates the topic IDs of remoting consumers through the argument from now on. */
+    /** Sets the recorder that replicates the topic IDs of remoting consumers. */
     public void replicateWith(ConsumerRecorder consumers) {
         recorder = Optional.of(consumers);
     }
@@ -59,7 +59,7 @@ public final class ReadPositions {
                 + " belongs to the deleted topic; continue at offset " + firstOffset;
     }
 
-    /** One client in one queue. */
+    /** Tracks the position of one client in one queue. */
     final class Reader {
 
         private final RecentEntries.Key key;
@@ -122,7 +122,7 @@ public final class ReadPositions {
             records.ifPresent(consumers -> consumers.put(key.user(), key.digest(), value));
         }
 
-        /** The client discards its offset and starts at the committed one. */
+        /** Removes the position, because the client discards its offset and restarts at the committed offset. */
         void forget() {
             positions.remove(key);
             records.ifPresent(consumers -> consumers.remove(key.digest()));

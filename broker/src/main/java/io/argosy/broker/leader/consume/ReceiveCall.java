@@ -43,11 +43,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One receive request, from its arrival to its completion. Runs on the loop; workers load messages and complete it.
+ * One receive request, from its arrival to its completion. Runs on the event loop; workers load the messages and
+ * complete the request.
  *
- * <p>An answer with messages leaves after a quorum round that began after the request arrived (D21): a deposed leader
- * hands out nothing. Waiting costs a timer and a place in a queue. Messages that find no room in memory are visible
- * again, and the call waits for room.
+ * <p>Messages are returned only after a quorum round that began after the request arrived (D21), so a deposed leader
+ * delivers nothing. A long poll costs one timer and one queue entry. If there is no memory for the messages, their
+ * leases are undone and the request waits for memory.
  */
 final class ReceiveCall implements LiveTerm.Waiter {
 
@@ -55,7 +56,10 @@ final class ReceiveCall implements LiveTerm.Waiter {
 
     private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** While a broker group is leaving, it is usual that one has nothing and another much. */
+    /**
+     * The shorter polling limit while a broker group is draining, when one broker group is often empty and another has
+     * a backlog.
+     */
     private static final long DRAINING_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final Consuming consuming;
@@ -65,7 +69,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
     private final boolean autoRenew;
     /** Whether the push consumer has announced that it renews its leases. */
     private final boolean renews;
-    /** The lease that a simple consumer asks for; 0 for a push consumer. */
+    /** The invisible duration that a simple consumer requests; 0 for a push consumer. */
     private final long invisibleMillis;
 
     private final long attemptKey;
@@ -110,7 +114,10 @@ final class ReceiveCall implements LiveTerm.Waiter {
         this.pollUntilNanos = untilNanos - askedNanos > turnNanos ? askedNanos + turnNanos : untilNanos;
     }
 
-    /** Simple consumers ask one broker group after the other: while one has nothing, messages may wait in the next. */
+    /**
+     * Returns how long a simple consumer may poll here. It polls broker groups in turn, and the next one may have
+     * messages.
+     */
     private long turnNanos() {
         List<Place> others = consuming.elsewhere(topic.name());
         if (others.isEmpty()) {
@@ -121,7 +128,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
         return drains ? DRAINING_TURN_NANOS : TURN_NANOS;
     }
 
-    /** On any thread. */
+    /** Validates and starts a request. Thread-safe. */
     static void begin(
             Consuming consuming,
             ReceiveRequest request,
@@ -172,7 +179,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
         }));
     }
 
-    /** Out of the waiting line, by way of the timer or because the client went away. */
+    /** Removes the request from the waiters, after a timeout or a cancellation. */
     private void leave() {
         room.ifPresent(opened -> opened.waiters.remove(this));
         unpark();
@@ -221,7 +228,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
         }
         if (handOut.isEmpty()) {
             if (consuming.term().consumers().tries(clientId)) {
-                opened.lookAgainSoon(); // There may be more suspects, which wait for the end of that.
+                opened.lookAgainSoon(); // More suspected poison messages may be waiting for this trial to end.
             }
             if (opened.outage.waits()) {
                 opened.awaitTrial();
@@ -365,13 +372,13 @@ final class ReceiveCall implements LiveTerm.Waiter {
     }
 
     /**
-     * The next leader must know which consumer has messages of a message group, or it would give the group's next
-     * message to another one.
+     * Delivers after the leases are committed. Otherwise the next leader could give the next message of a message group
+     * to another consumer.
      */
     private void deliverOnceStored(HandOut handOut) {
         consuming.proposer().answer(outcome -> {
             if (outcome.isDone()) {
-                // That it is committed proves that this replica led after the request had come.
+                // The commit proves that this replica was the leader after the request arrived.
                 consuming
                         .parts()
                         .workers()
@@ -443,7 +450,9 @@ final class ReceiveCall implements LiveTerm.Waiter {
                         autoRenew ? Optional.empty() : Optional.of(Duration.ofMillis(invisibleMillis))));
     }
 
-    /** Makes visible again what was handed out and does not reach the client. */
+    /**
+     * Undoes the leases of messages that do not reach the client, and continues the request if it has no response yet.
+     */
     private void takeBack(HandOut handOut, Optional<Loading> loading, boolean answered) {
         Room opened = room.orElseThrow();
         if (opened.closed()) {
@@ -478,7 +487,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
                 }
                 leftOut(opened, slice, offset, slice.first() + slice.count(), undone);
             }
-            // In this order: messages without a lease count as deleted unread when the group passes them.
+            // This must follow the undo, so that the messages have no lease and count as deleted unread.
             if (min > slice.first()) {
                 lost = true;
                 opened.subscription.held.lost(queueId, min);
@@ -508,7 +517,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
         opened.wake();
     }
 
-    /** The group was set to another place, or the topic has changed. The leases of messages still count. */
+    /** Reopens the subscription after a seek or a change of the topic. The leases remain valid across both. */
     private void enterAgain(Runnable action, Runnable notLeader) {
         LiveTerm term = consuming.term();
         if (consuming.parts().topics().topic(topic.topicId()).isEmpty()) {
@@ -552,7 +561,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
         if (cause instanceof RaftNode.NotLeaderException) {
             completion.notLeader();
-            // If this replica goes on leading, the messages were not delivered.
+            // Undo the leases, in case this replica remains the leader.
             consuming.loop().execute(() -> takeBackUnanswered(handOut));
         } else {
             log.error("cannot deliver group={} topic={}", group, topic.name(), cause);

@@ -6,10 +6,10 @@ import io.argosy.broker.state.group.QueueRef;
 import io.argosy.broker.state.queue.StoredMessage;
 import java.util.OptionalLong;
 
-/** Coordinates the pulls and commits of remoting consumers with the other members of their group. Any thread. */
+/** Coordinates the pulls and commits of remoting consumers with the other members of their group. Thread-safe. */
 public interface RemotingConsumers {
 
-    /** For a leader that tracks no members. */
+    /** The implementation for a leader that tracks no members. */
     RemotingConsumers NONE = new RemotingConsumers() {};
 
     /** Records a consumer's commit, and returns the offset to store for the whole group. */
@@ -30,7 +30,7 @@ public interface RemotingConsumers {
     /**
      * Returns the filter to apply to a pull. It can match more than the consumer's own filter.
      *
-     * @param topic the full name
+     * @param topic the topic's name, including its namespace
      */
     default Filter filterOfPull(CallContext caller, String group, String topic, Filter own) {
         return own;

@@ -54,7 +54,7 @@ final class Requests {
 
     private static long invisibleMillis(Duration asked, long min) {
         long millis = asked.toMillis();
-        // Programs look for these words of the official server.
+        // Applications match on the first words of these errors, which RocketMQ's server also uses.
         if (millis < min) {
             throw new BrokerError(
                     ErrorCode.ILLEGAL_INVISIBLE_TIME,
@@ -69,7 +69,10 @@ final class Requests {
         return millis;
     }
 
-    /** When a call that found nothing is answered: always before its deadline. What it waited elsewhere counts. */
+    /**
+     * Returns when a long poll ends, which is always before the request's deadline. Time spent waiting earlier is
+     * deducted.
+     */
     static long pollUntilNanos(Duration waitMax, CallContext context, long nowNanos) {
         long pollMaxMillis = ReadLimits.WAIT_MAX.toMillis();
 

@@ -26,17 +26,17 @@ final class StartOffsets {
     /** Consumer groups that subscribed to a topic before it existed: all its messages are new to them. */
     private final RecentEntries<Boolean> awaited = new RecentEntries<>(SUBSCRIPTIONS_MAX);
 
-    /** When a remoting group began to read a topic, if it did so under this leader. */
+    /** The time when a remoting consumer group began to read a topic, if it did so under this leader. */
     private final RecentEntries<Long> beganMillis = new RecentEntries<>(SUBSCRIPTIONS_MAX);
 
-    /** Start offsets that are proposed and not yet applied. On the loop. */
+    /** The subscriptions whose start offsets are proposed and not yet applied. Used on the event loop only. */
     private final Set<LiveTerm.Key> proposed = new HashSet<>();
 
     StartOffsets(Consuming consuming) {
         this.consuming = consuming;
     }
 
-    /** Any thread. */
+    /** Records a subscription to a topic that may not exist yet. Thread-safe. */
     void subscribed(String group, String topic) {
         if (consuming.parts().topics().topic(topic).isEmpty()
                 && consuming.policies().startsAtTheEnd(group)) {
@@ -99,7 +99,7 @@ final class StartOffsets {
         if (!begun) {
             beganMillis.put(key, consuming.nowMillis());
         }
-        // The second member to start also finds offsets in other queues, but messages from before the group began.
+        // A member that starts later sees offsets in other queues, yet its queue's messages may predate the group.
         long since = beganMillis.get(key).orElseGet(() -> applied.createdMillis(queue.group()));
         boolean wanted = oldest > 0
                 && (applied.settings(queue.group()).start().isPresent()

@@ -1,10 +1,12 @@
 /**
  * Implements the consuming half of the broker API: leases, reads by offset and committed offsets, with long polling.
- * Acknowledgements and visibility changes complete when they are committed. A new lease is replicated after the response,
- * unless the topic is ordered, but leased messages are returned only after a quorum round that began after the request.
+ * Acknowledgements and visibility changes complete when they are committed. A new lease is replicated after the
+ * response, unless the topic is ordered, but leased messages are returned only after a quorum round that began after
+ * the request.
  *
- * <p>Requests arrive on any thread and are decided on the loop. Workers look up and read messages, and complete the
- * requests that return them. This package knows no client protocol, connections or forwarding.
+ * <p>{@link Consuming} assembles {@link LeaseCalls}, {@link PullCalls} and {@link OffsetCalls}. Requests arrive on any
+ * thread and are decided on the event loop. Workers look up and read messages, and complete the requests that return
+ * them. This package knows no client protocol, connections or forwarding.
  */
 @NullMarked
 package io.argosy.broker.leader.consume;

@@ -20,13 +20,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Takes one message out of the way of its group because an operator says so, also while a consumer has it. */
+/** Moves one message to its consumer group's dead-letter queue at an operator's request, even while it is in flight. */
 public final class Burying {
 
     private static final String REASON = "moved by an operator";
     private static final long RESERVED_MILLIS = 60_000;
 
-    /** Its consumer may do something with it at the same moment. */
+    /** Maximum number of tries. A try fails if the consumer changes the lease concurrently. */
     private static final int TRIES = 3;
 
     private final Leases leases;
@@ -51,7 +51,7 @@ public final class Burying {
         this.answer = answer;
     }
 
-    /** Any thread. */
+    /** Starts the move. Thread-safe. */
     public static void begin(
             DeadLetters deadLetters,
             String group,

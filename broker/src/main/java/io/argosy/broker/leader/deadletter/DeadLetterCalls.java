@@ -7,12 +7,13 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
- * What operators do with the dead letters of a consumer group, at the leader. Any thread; answers come on any thread.
+ * The operators' commands on a consumer group's dead-letter queue, served by the leader. Thread-safe; callbacks run on
+ * any thread.
  */
 public interface DeadLetterCalls {
 
     /**
-     * One that has not gone back yet, and where it came from.
+     * A dead-letter message that has not been redriven yet, and its origin.
      *
      * @param originTopic the topic that a redrive writes to
      */
@@ -20,11 +21,11 @@ public interface DeadLetterCalls {
             int queueId, long offset, String originTopic, int originQueue, long originOffset, String messageGroup) {}
 
     /**
-     * Some letters of one queue.
+     * A page of the dead-letter messages in one queue.
      *
-     * @param next where to go on
-     * @param ends of all queues; empty if the group never had a letter
-     * @param problem why none could be read; empty if they could
+     * @param next the offset at which the next page starts
+     * @param ends the end offset of each queue; empty if the group has no dead-letter topic
+     * @param problem the reason why the messages could not be read; empty on success
      */
     record Page(boolean leading, List<Letter> letters, long next, List<Long> ends, String problem) {
         static Page notLeading() {
@@ -35,10 +36,10 @@ public interface DeadLetterCalls {
     void listLetters(String group, Filter filter, int queueId, long from, Consumer<Page> answer);
 
     /**
-     * How far a redrive came.
+     * The result of a redrive.
      *
-     * @param moved 0 if none is left
-     * @param problem why some could not go; empty if all could
+     * @param moved the number of redriven messages; 0 if none was left
+     * @param problem the reason why some messages were not redriven; empty on success
      */
     record Redriven(boolean leading, int moved, String problem) {
         static Redriven notLeading() {
@@ -46,11 +47,14 @@ public interface DeadLetterCalls {
         }
     }
 
-    /** Why a letter may not go back to the topic that it came from; empty if it may. Any thread. */
+    /**
+     * Checks whether messages may be redriven to their origin topic, and returns the reason if not. Must be
+     * thread-safe.
+     */
     @FunctionalInterface
     interface Refusing {
 
-        /** To all topics. */
+        /** Allows all topics. */
         Refusing NONE = topic -> Optional.empty();
 
         Optional<String> problem(String originTopic);
@@ -64,27 +68,30 @@ public interface DeadLetterCalls {
      */
     record RedriveOptions(boolean onlyThisGroup, Refusing refusing) {
 
-        /** To all consumer groups, in any topic. */
+        /** Redrives to all consumer groups, and allows all topics. */
         static final RedriveOptions DEFAULT = new RedriveOptions(false, Refusing.NONE);
     }
 
-    /** Sends these back to where they came from; those of one message group one after the other, in this order. */
+    /**
+     * Redrives these messages to their origin topics. Messages of one message group are moved sequentially, in list
+     * order.
+     */
     void redrive(String group, List<Letter> letters, RedriveOptions options, Consumer<Redriven> answer);
 
-    /** Sends some that the filter wants, at most so many. */
+    /** Redrives up to {@code max} messages that match the filter. */
     void redrive(String group, Filter filter, int max, RedriveOptions options, Consumer<Redriven> answer);
 
-    /** As an operator that may write to all topics. */
+    /** Redrives these messages with the default options. */
     default void redrive(String group, List<Letter> letters, Consumer<Redriven> answer) {
         redrive(group, letters, RedriveOptions.DEFAULT, answer);
     }
 
-    /** As an operator that may write to all topics. */
+    /** Redrives matching messages with the default options. */
     default void redrive(String group, Filter filter, int max, Consumer<Redriven> answer) {
         redrive(group, filter, max, RedriveOptions.DEFAULT, answer);
     }
 
-    /** What became of a message that was to go to the dead letters. */
+    /** The outcome of an operator's request to dead-letter a message. */
     enum Burial {
         DONE,
         NOT_LEADING,
@@ -94,13 +101,13 @@ public interface DeadLetterCalls {
     }
 
     /**
-     * The outcome, and what it means for the message group.
+     * The result of dead-lettering one message, with its effect on the message group.
      *
-     * @param problem empty if it is done
-     * @param messageGroup empty if it has none, or where messages do not come in order
-     * @param clientId the client that got the message last; empty if none did
-     * @param heldOffset of another message of its group, for which the rest of the group waits
-     * @param heldBy the client that got that one last
+     * @param problem the reason for a failure; empty on success
+     * @param messageGroup the message group; empty if the message has none or the topic is unordered
+     * @param clientId the client that received the message last; empty if it was never delivered
+     * @param heldOffset the offset of another message that still blocks the message group
+     * @param heldBy the client that last received the message at {@code heldOffset}
      */
     record Buried(
             Burial outcome,
@@ -116,6 +123,6 @@ public interface DeadLetterCalls {
         }
     }
 
-    /** Moves one message to the dead letters, even if a consumer has it. */
+    /** Moves one message to the dead-letter queue, even while it is in flight. */
     void bury(String group, String topic, int queueId, long offset, Consumer<Buried> answer);
 }

@@ -45,31 +45,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves messages that must not be delivered again to the dead letters of their group: a topic like others. One entry
- * adds the letter and acknowledges the message, so that it happens exactly once, also if the leader changes. What
- * cannot be moved now is tried again; until then no consumer gets the message. On the loop, but for loading and
- * encoding.
+ * Moves messages to their consumer group's dead-letter queue, which is an ordinary topic, and back when they are
+ * redriven. One log entry appends the copy and acknowledges the source, so a move happens exactly once, even across a
+ * leader change. A failed move of an exhausted message is retried, and the message is not delivered in the meantime.
+ * Runs on the event loop; workers load and encode the messages.
  */
 public final class DeadLetters {
 
     private static final Logger log = LoggerFactory.getLogger(DeadLetters.class);
 
-    /** Each may have 4 MiB. */
+    /** Maximum number of concurrent moves. Each holds a message of up to 4 MiB. */
     private static final int UNDER_WAY_MAX = 8;
 
     private static final String NOT_LEADING = "the leader changed";
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** Where a message goes. */
+    /** The direction of a move and its behavior on failure. */
     public enum Way {
-        /** To the dead letters; tried until it is there. */
+        /** Moves to the dead-letter queue, and retries until the move succeeds. */
         THERE,
-        /** To the dead letters, if that can be done at once: it is about to be deleted. */
+        /** Moves to the dead-letter queue without retries, because retention is about to delete the message. */
         THERE_AT_ONCE,
-        /** The same at the request of an operator, who is told if another change came first. */
+        /** Moves to the dead-letter queue without retries, and reports a concurrent change to the operator. */
         BY_OPERATOR,
-        /** It is a letter, and goes to the topic that it came from, if that can be done at once. */
+        /** Redrives a dead-letter message to its origin topic, without retries. */
         BACK,
         /** As {@link #BACK}, but only the consumer group that owns the dead-letter queue receives the message. */
         BACK_TO_GROUP;
@@ -78,23 +78,23 @@ public final class DeadLetters {
             return this == BACK || this == BACK_TO_GROUP;
         }
 
-        /** Whether the caller needs to know that this very request did it; else only that it is done. */
+        /** Returns whether the move fails when another request has finished the message first. */
         boolean isAsked() {
             return this == BY_OPERATOR || isRedrive();
         }
     }
 
     /**
-     * What {@link Dead#whenOver} hears if it was asked for and another call was faster, or the message is not there any
-     * more.
+     * The reason that {@link Dead#whenOver} gets if an operator's move loses to another request, or the message is
+     * gone.
      */
     static final String ELSEWHERE = "another request changed this message concurrently";
 
     /**
-     * A message that must not be delivered again.
+     * A request to move one message.
      *
-     * @param refusing where it may not go back to
-     * @param whenOver gets the reason if the message stays where it is, or an empty text if it was moved
+     * @param refusing checks the target topic of a redrive
+     * @param whenOver receives the reason for a failure, or an empty string if the message was moved
      */
     public record Dead(
             Room room,
@@ -106,7 +106,7 @@ public final class DeadLetters {
             Refusing refusing,
             Consumer<String> whenOver) {
 
-        /** One that does not go back. */
+        /** Creates a move to the dead-letter queue. */
         public Dead(
                 Room room,
                 QueueRef queue,
@@ -145,10 +145,10 @@ public final class DeadLetters {
             Dead next = waiting.removeFirst();
             if (next.room.closed()) {
                 next.whenOver.accept(NOT_LEADING);
-                continue; // The next leader finds it, or this one in its next term.
+                continue; // The leader of the next term finds the message again.
             }
             underWay++;
-            // What the entry says of the lease must be what the log says by then.
+            // The move's entry refers to the lease, so the lease must be committed first.
             leases.proposer().answer(outcome -> {
                 if (outcome.isDone()) {
                     leases.workers().execute(() -> move(next));
@@ -159,7 +159,7 @@ public final class DeadLetters {
         }
     }
 
-    /** @param problem why the message could not be moved; empty if it was */
+    /** @param problem the reason why the message was not moved; empty on success */
     private void over(Dead dead, String problem) {
         underWay--;
         if (dead.way != Way.THERE || problem.isEmpty() || dead.room.closed()) {
@@ -216,7 +216,7 @@ public final class DeadLetters {
         });
     }
 
-    /** @param letters where it goes, if it does not say that itself */
+    /** @param letters the dead-letter topic; empty for a redrive, where the message names its target */
     private void load(Dead dead, Optional<TopicView> letters) {
         CompletableFuture<Void> unused = leases.queueMessages()
                 .read(dead.queue.topicId(), dead.queue.queueId(), dead.offset, 1, 1)
@@ -258,7 +258,7 @@ public final class DeadLetters {
             EditableMessage message = EditableMessage.parse(messages.get(0).bytes());
             Optional<TopicView> topic = letters.or(() -> leases.topics().topic(destination(dead, message)));
             if (topic.isEmpty() && destination(dead, message).equals(ResourceNames.RETRY_PREFIX + owner(dead))) {
-                // The copy of an orderly consumer goes to the dead-letter queue without creating the retry topic.
+                // An orderly consumer dead-letters its messages without ever creating the retry topic.
                 createAndMove(dead, destination(dead, message));
                 return;
             }
@@ -289,7 +289,10 @@ public final class DeadLetters {
                 outcome -> leases.loop().execute(() -> moved(dead, outcome)));
     }
 
-    /** A leader can fail after it has leased another group's redriven message and before it has skipped it. */
+    /**
+     * Skips a message that was redriven to another group. It has a lease if a leader failed between leasing and
+     * skipping it.
+     */
     private void skip(Dead dead) {
         if (!dead.room.closed()) {
             dead.room.subscription.held.skip(dead.queue.queueId(), dead.offset);
@@ -314,7 +317,7 @@ public final class DeadLetters {
         over(dead, dead.way.isAsked() && outcome != ReleaseApplier.Outcome.DONE ? ELSEWHERE : "");
     }
 
-    /** @param applied gets what the command led to, on the applier thread */
+    /** @param applied receives the command's result, on the applier thread */
     private <R> void propose(Dead dead, Command command, Class<R> type, Consumer<R> applied) {
         leases.proposals().propose(command, type, outcome -> {
             if (outcome instanceof Proposals.Outcome.Done<R> done) {
@@ -325,7 +328,7 @@ public final class DeadLetters {
         });
     }
 
-    /** The consumer group whose dead-letter message is redriven. */
+    /** Returns the consumer group whose dead-letter message is redriven. */
     private static String owner(Dead dead) {
         return dead.queue.group().substring(ResourceNames.REDRIVE_PREFIX.length());
     }
@@ -350,7 +353,7 @@ public final class DeadLetters {
     }
 
     private Release there(Dead dead, TopicView letters, EditableMessage letter) {
-        // Its producer may call it otherwise.
+        // The topic name in the message is the producer's, which may differ from the full name.
         String topic =
                 leases.topics().topic(dead.queue.topicId()).map(TopicView::name).orElseGet(letter::topic);
         letter.putProperty(REASON, dead.reason)
@@ -362,7 +365,7 @@ public final class DeadLetters {
                 .removeProperty(LetterProperties.RETRY_TOPIC);
         String failure = dead.lease.failure();
         if (failure.isEmpty()) {
-            // It may be the copy of an earlier letter.
+            // The message may carry these properties from an earlier move to a dead-letter queue.
             letter.removeProperty(FAILURE).removeProperty(FAILURE_KIND);
         } else {
             letter.putProperty(FAILURE, failure).putProperty(FAILURE_KIND, FailureText.kind(failure));

@@ -19,11 +19,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves messages to the dead letters before a trim deletes them: those that a group has had at least once and did not
- * acknowledge. One group in one topic after the other; a message that is not moved in time is deleted. On the loop.
+ * Dead-letters the messages that retention is about to delete, if a consumer group has received but not acknowledged
+ * them. It processes one subscription at a time. A message that is not moved in time is deleted. Runs on the event
+ * loop.
  *
- * <p>Groups whose consumers are gone are the ones that lose most: what is known of them is read for this, and forgotten
- * again. A pause stops deliveries and no deletion, so paused groups are served as well.
+ * <p>Groups without consumers lose the most messages, so their state is loaded for this purpose and dropped afterwards.
+ * A pause stops delivery but not retention, so paused groups are included.
  */
 public final class Expiring {
 
@@ -31,19 +32,22 @@ public final class Expiring {
 
     static final String REASON = "expired";
 
-    /** In one trim. */
+    /** Maximum number of moves before one trim of the log. */
     static final int MOVES_MAX = 10_000;
 
-    /** The log fills up meanwhile, from 75 % of its limit on. */
+    /** Maximum delay of the trim. The log is at least 75 % full and keeps growing in the meantime. */
     static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** Their leases go to the log in one entry. */
+    /** Maximum number of messages in one batch of moves. Their leases are replicated in one entry. */
     private static final int AT_ONCE = 64;
 
-    /** Of one group in one topic: if its topic of letters cannot be created, the rest fails as well. */
+    /** Maximum number of failed moves per subscription. If the dead-letter topic cannot be created, all moves fail. */
     private static final int FAILURES_MAX = 10;
 
-    /** The second look is for messages that a consumer got, or kept for longer, during the first one. */
+    /**
+     * The number of scans. The second finds messages that were delivered, or whose lease was extended, during the
+     * first.
+     */
     private static final int LOOKS = 2;
 
     private static final long RESERVED_MILLIS = 60_000;
@@ -70,7 +74,7 @@ public final class Expiring {
         groups.addAll(byGroup.entrySet());
     }
 
-    /** Any thread. */
+    /** Starts the moves. Thread-safe. */
     public static void begin(
             DeadLetters deadLetters, Map<QueueRef, Long> deleted, BooleanSupplier full, Runnable then) {
         Leases leases = deadLetters.leases();
@@ -110,7 +114,7 @@ public final class Expiring {
         Map.Entry<LiveTerm.Key, Map<Integer, Long>> group = groups.removeFirst();
         LiveTerm.Key key = group.getKey();
         Runnable whenOver = () -> leases.loop().execute(() -> next(timeout));
-        // A letter that is deleted was kept for its time.
+        // A dead-letter message that has reached the end of its retention is deleted.
         Optional<TopicView> topic = leases.topics()
                 .topic(key.topicId())
                 .filter(known -> !known.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX));
@@ -127,7 +131,7 @@ public final class Expiring {
                         whenOver);
     }
 
-    /** Those of one group in one topic. */
+    /** The moves of one consumer group in one topic. */
     private final class Moves {
 
         private final Room room;
@@ -142,7 +146,7 @@ public final class Expiring {
         private int failed;
         private String problem = "";
 
-        /** @param known the group had asked for messages before */
+        /** @param known whether the subscription was already open */
         Moves(Room room, TopicView topic, Map<Integer, Long> deleted, boolean known, Runnable whenOver) {
             this.room = room;
             this.topic = topic;

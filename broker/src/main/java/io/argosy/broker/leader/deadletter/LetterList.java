@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
-/** Finds dead letters that have not gone back yet. One look is bounded, and says how far it came. */
+/** Lists the dead-letter messages that have not been redriven, one bounded page at a time. */
 public final class LetterList {
 
     private static final int LETTERS_ENOUGH = 1000;
@@ -27,7 +27,7 @@ public final class LetterList {
 
     private LetterList() {}
 
-    /** Any thread. */
+    /** Reads the page that starts at the offset. Thread-safe. */
     public static void look(Leases leases, String group, Filter filter, int queueId, long from, Consumer<Page> answer) {
         leases.term()
                 .executeAsLeader(
@@ -91,7 +91,7 @@ public final class LetterList {
         try {
             message = EditableMessage.parse(stored.bytes());
         } catch (IOException e) {
-            // It was scanned already, and is refused with its reason once it is to go back.
+            // A redrive rejects this message later, and reports the parse error then.
             message = EditableMessage.empty();
         }
         return new Letter(
@@ -103,7 +103,7 @@ public final class LetterList {
                 message.messageGroup());
     }
 
-    /** What a producer may have written there counts as 0. */
+    /** Returns a numeric property, or 0 if it is not a number. A producer can have set any value. */
     private static long number(EditableMessage message, String property) {
         String text = message.property(property, "0");
         return text.matches("\\d{1,18}") ? Long.parseLong(text) : 0;

@@ -25,12 +25,12 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Sends dead letters back to the topics that they came from. A consumer group of its own remembers which have gone: one
- * entry adds the message there and acknowledges the letter, so that each goes once, however often this is broken off.
- * On the loop.
+ * Redrives dead-letter messages to their origin topics. An internal consumer group records which are done: one log
+ * entry appends the message to its origin and acknowledges it in the dead-letter queue, so each is moved exactly once,
+ * even if the redrive is interrupted. Runs on the event loop.
  *
- * <p>Letters of one message group go one after the other, and after one that cannot go the rest of its group stays as
- * well.
+ * <p>Messages of one message group are moved sequentially. If one fails, the rest of its message group stays in the
+ * dead-letter queue.
  */
 public final class Redrive {
 
@@ -70,7 +70,7 @@ public final class Redrive {
         this.answer = answer;
     }
 
-    /** Any thread. */
+    /** Redrives the listed messages. Thread-safe. */
     public static void begin(
             DeadLetters deadLetters,
             String group,
@@ -88,7 +88,7 @@ public final class Redrive {
         leases.term().executeAsLeader(redrive::enter, redrive::notLeader);
     }
 
-    /** For callers that do not list the letters first. Any thread. */
+    /** Finds up to {@code max} messages that match the filter, and redrives them. Thread-safe. */
     public static void begin(
             DeadLetters deadLetters,
             String group,
@@ -136,10 +136,10 @@ public final class Redrive {
     }
 
     /**
-     * The topic that a redrive writes to: the one that the broker read the message from, never one that a client has
-     * named. Empty text if the message is not a dead-letter message.
+     * Returns the topic that a redrive writes to, or an empty string if this is not a dead-letter message. It is the
+     * topic that the broker read the message from, never one that a client has named.
      *
-     * @param group that owns the dead-letter queue
+     * @param group the consumer group that owns the dead-letter queue
      */
     static String destination(String group, EditableMessage letter) {
         String retries = ResourceNames.RETRY_PREFIX + group;
@@ -179,7 +179,7 @@ public final class Redrive {
         opened.wake();
     }
 
-    /** Sends the next letter of a message group that has not gone yet. */
+    /** Moves the next message of a message group that has not been redriven yet. */
     private void next(Deque<Letter> lane) {
         while (!lane.isEmpty()) {
             Letter letter = lane.removeFirst();

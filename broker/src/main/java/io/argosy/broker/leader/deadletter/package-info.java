@@ -1,4 +1,10 @@
-/** Dead letters: how a message becomes one, by its last attempt, its age or an operator, and how it goes back. */
+/**
+ * Moves messages to and from dead-letter queues. {@link DeadLetters} performs each move in one log entry. A message is
+ * dead-lettered after its last delivery attempt, before retention deletes it ({@link Expiring}), or at an operator's
+ * request ({@link Burying}). {@link Redrive} moves messages back to their origin.
+ *
+ * <p>Decisions are made on the consume event loop; workers load and encode the messages.
+ */
 @NullMarked
 package io.argosy.broker.leader.deadletter;
 

@@ -3,9 +3,9 @@ package io.argosy.broker.leader.leases;
 import io.argosy.broker.state.command.KeptFilter;
 
 /**
- * No consumer has the filter now, and it counts all the same.
+ * A filter that still applies although no consumer uses it, with its backlog.
  *
- * @param messages that the group has not acknowledged, and that it wants
- * @param more not all were counted
+ * @param messages the number of unacknowledged messages that match the filter
+ * @param more whether counting stopped early, so that there may be more messages
  */
 public record AbsentFilter(String topic, KeptFilter filter, long messages, boolean more) {}

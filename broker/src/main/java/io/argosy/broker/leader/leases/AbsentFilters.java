@@ -16,28 +16,29 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Filters of one group in one topic that count although no client has them now. The log knows them, so that the next
- * leader does too: it is told when a filter comes, when it leaves, and now and then meanwhile. A group costs nothing
- * while all of its clients want everything. On the loop.
+ * Tracks a subscription's absent filters: those that still apply for a while although no client uses them. The filters
+ * are replicated for the next leader when they appear, when they disappear, and periodically in between. Nothing is
+ * replicated while all clients accept all messages. Runs on the event loop.
  */
 final class AbsentFilters {
 
     /**
-     * What was told is in the log by then, or was lost. Longer each time: of very many filters the log keeps only some.
+     * The initial delay before a proposal is repeated; by then it is committed or lost. The delay doubles each time,
+     * because the state machine stores only a limited number of filters.
      */
     private static final long TOLD_MILLIS = TimeUnit.SECONDS.toMillis(2);
 
     private static final long TOLD_MILLIS_MAX = TimeUnit.HOURS.toMillis(1);
 
-    /** While it would be kept. */
+    /** How many times per retention period a filter in use is replicated again. */
     private static final int TOLD_TIMES = 24;
 
     private static final long TOLD_AGAIN_MILLIS_MIN = TimeUnit.SECONDS.toMillis(10);
 
-    /** Where what is told goes. */
+    /** Replicates filter updates. */
     interface Log {
 
-        /** @param done it is applied; on the loop, and never if it was lost */
+        /** @param done runs on the event loop once the command is applied, and never if the command is lost */
         void tell(KeepFilters command, Runnable done);
     }
 
@@ -48,15 +49,17 @@ final class AbsentFilters {
     private final InstantSource clock;
     private final Log log;
 
-    /** When clients had filters last, except for clients that had not left at the last look. */
+    /** The time when each filter was last in use. A filter is removed once it is known that no client uses it. */
     private final Map<Filter, Long> seen = new HashMap<>();
-    /** Last uses that the log does not have yet. */
+    /** The times of last use that are not replicated yet. */
     private final Map<Filter, Long> untold = new HashMap<>();
 
     private long tellsFromMillis;
     private long pauseMillis = TOLD_MILLIS;
 
-    /** @param readBefore the group has read the topic, and the log names no filter: so it wanted everything */
+    /**
+     * @param readBefore whether the group has read the topic without a stored filter, and thus accepted all messages
+     */
     AbsentFilters(
             String group,
             int topicId,
@@ -81,23 +84,23 @@ final class AbsentFilters {
     }
 
     /**
-     * It counts no longer. The last time that the log knows may be that of a leader that died before it told the next
-     * one: so a filter may count a little longer than it must, and never shorter.
+     * Returns whether a filter has expired. Its stored time of last use can be one refresh interval old if a leader
+     * failed, so that interval is added: a filter may apply slightly too long, but never too briefly.
      */
     static boolean isOver(long usedMillis, long nowMillis, long keepMillis) {
         return nowMillis - usedMillis >= keepMillis + toldAgainMillis(keepMillis);
     }
 
-    /** A filter that is in use is told again after that: once an hour, mostly. */
+    /** Returns the interval at which a filter in use is replicated again; one hour with the default retention. */
     private static long toldAgainMillis(long keepMillis) {
         return Math.max(keepMillis / TOLD_TIMES, TOLD_AGAIN_MILLIS_MIN);
     }
 
     /**
-     * The filters that count beside those that clients have now.
+     * Returns the absent filters, and replicates any changes.
      *
-     * @param now what clients have, as far as that is known
-     * @param complete it is known of all clients
+     * @param now the filters that clients are known to use
+     * @param complete whether the filters of all clients are known
      */
     Set<Filter> beside(Set<Filter> now, boolean complete) {
         if (!policies.filtersAreKept()) {
@@ -136,7 +139,7 @@ final class AbsentFilters {
         return absent;
     }
 
-    /** When each filter was in use, as the log has it. */
+    /** Returns the replicated time of last use of each filter. */
     private Map<Filter, Long> stored() {
         Map<Filter, Long> stored = new HashMap<>();
         for (KeptFilter kept : applied.keptFilters(group, topicId)) {
@@ -156,7 +159,7 @@ final class AbsentFilters {
             told.forEach((filter, usedMillis) -> news.add(kept(filter, usedMillis)));
             over.forEach(filter -> news.add(kept(filter, 0)));
             news.sort(KeptFilter.BY_EXPRESSION);
-            // From then on the log alone counts: an operator may drop a filter.
+            // Once applied, only the replicated state counts, so that an operator can remove a filter.
             log.tell(new KeepFilters(nowMillis, group, topicId, news), () -> told.forEach(untold::remove));
         }
     }
@@ -165,7 +168,7 @@ final class AbsentFilters {
         return new KeptFilter(filter.isOfSql(), filter.expression(), usedMillis);
     }
 
-    /** Empty for one that this program takes for none: no client can have it either. */
+    /** Parses a stored filter. Returns empty if this version rejects it, in which case no client can use it either. */
     static Optional<Filter> parse(KeptFilter kept) {
         try {
             return Optional.of(kept.sql() ? Filter.ofSql(kept.expression()) : Filter.ofTags(kept.expression()));

@@ -18,21 +18,25 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Turns many changes into few entries: while one entry is in flight, the next one collects. So entries reach the log in
- * the order in which the leader decided, and a thousand acknowledgements cost one. On the loop only.
+ * Batches consumer progress changes into log entries. While one entry is in flight, changes collect for the next, so
+ * they are committed in the order of the leader's decisions and a thousand acknowledgements can share one entry. Runs
+ * on the event loop.
  *
- * <p>A log that is busy is asked again with the same entry: what the leader decided stays decided as long as it leads,
- * and nothing has to be taken back. Callers that wait are told after a while.
+ * <p>If the log is busy, the same entry is retried, so the leader never has to undo a decision during its term. Waiting
+ * callers are notified after a timeout.
  */
 public final class ChangeProposer {
 
     private static final Outcome<?> DONE = new Outcome.Done<>(true);
     public static final Outcome<?> NOT_LEADER = new Outcome.NotLeader<>(Optional.empty());
 
-    /** About 100 bytes each at most: an entry stays far below its limit. */
+    /**
+     * Maximum number of changes in one entry. At no more than about 100 bytes each, they stay far below the entry size
+     * limit.
+     */
     private static final int CHANGES_PER_ENTRY = 20_000;
 
-    /** A change with a failure counts as so many: its text may have 900 bytes. */
+    /** The number of changes that one change with a failure text counts as. The text can have 900 bytes. */
     private static final int FAILURE_WEIGHT = 10;
 
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -56,12 +60,14 @@ public final class ChangeProposer {
         this.clock = clock;
     }
 
-    /** Called when an entry may be lost: what the leader knows ahead of the log is then not what the log will say. */
+    /**
+     * Sets the listener for a possibly lost entry, after which the leader's in-memory state may differ from the log.
+     */
     public void onLost(Runnable listener) {
         onLost = listener;
     }
 
-    /** Replicates within the hand-out delay, or with whatever goes sooner. */
+    /** Replicates a change within {@link ConsumeConfig#HAND_OUT_DELAY}, or with an earlier entry. */
     public void later(QueueRef queue, ProgressChange change) {
         add(queue, change);
         startDelay();
@@ -72,7 +78,7 @@ public final class ChangeProposer {
         startDelay();
     }
 
-    /** Replicates with the next entry. */
+    /** Replicates a change with the next entry. */
     public void now(QueueRef queue, ProgressChange change) {
         add(queue, change);
         urgent = true;
@@ -89,8 +95,8 @@ public final class ChangeProposer {
     }
 
     /**
-     * Answers when everything that was given so far is committed; at once if it is. After {@link Outcome.Later} the
-     * changes are still proposed: they take effect if this leader stays.
+     * Calls the listener once all changes so far are committed; immediately if they already are. After
+     * {@link Outcome.Later}, the changes are still proposed and take effect unless the leader changes.
      */
     public void answer(Consumer<Outcome<?>> listener) {
         if (pending.isEmpty() && pendingGroups.isEmpty()) {
@@ -105,7 +111,7 @@ public final class ChangeProposer {
         pendingAnswers.add(listener);
     }
 
-    /** For calls that come while it is {@link #overloaded}. */
+    /** Returns the error for requests that arrive while the proposer is {@link #overloaded}. */
     public static BrokerError refusal() {
         return BrokerError.later("too many changes are waiting to be replicated");
     }
@@ -114,14 +120,14 @@ public final class ChangeProposer {
         return pending.size() >= ConsumeConfig.PENDING_MAX;
     }
 
-    /** At the end of the loop's turn. */
+    /** Proposes the pending changes if they are due. Called at the end of each event loop iteration. */
     public void flush() {
         if (urgent && inFlight.isEmpty()) {
             propose();
         }
     }
 
-    /** This replica does not lead any more: what was not proposed never will be. */
+    /** Discards the pending changes, because this replica is no longer the leader. */
     void abandon() {
         List<Consumer<Outcome<?>>> answers = pendingAnswers;
         pending = new ArrayList<>();
@@ -134,7 +140,9 @@ public final class ChangeProposer {
         answers.forEach(answer -> answer.accept(NOT_LEADER));
     }
 
-    /** Runs the action once no entry is in flight: what this replica proposed as an earlier leader is decided. */
+    /**
+     * Runs the action once no entry is in flight, so that this replica's proposals from an earlier term are resolved.
+     */
     void whenIdle(Runnable action) {
         if (inFlight.isEmpty()) {
             action.run();
@@ -167,7 +175,7 @@ public final class ChangeProposer {
         }
         ConsumeCommand command = new ConsumeCommand(clock.millis(), List.copyOf(pendingGroups), changes);
         pendingGroups = new LinkedHashSet<>();
-        // Answers belong to the entry that holds the last of their changes.
+        // The listeners wait for the entry that contains the last pending change.
         List<Consumer<Outcome<?>>> answers = pending.isEmpty() ? pendingAnswers : new ArrayList<>();
         if (pending.isEmpty()) {
             pendingAnswers = new ArrayList<>();
@@ -177,7 +185,7 @@ public final class ChangeProposer {
         send(entry);
     }
 
-    /** How many of them one entry has room for. */
+    /** Returns how many of the changes fit in one entry. */
     private static int fitting(List<QueueChange> changes) {
         int count = 0;
         for (int weight = 0; weight < CHANGES_PER_ENTRY && count < changes.size(); count++) {
@@ -188,7 +196,9 @@ public final class ChangeProposer {
         return count;
     }
 
-    /** What follows a seek in its queue belongs to it: a new leader must find all of it or nothing. */
+    /**
+     * Returns where to split the changes. A seek and the following changes of its queue must be committed atomically.
+     */
     private static int endOfEntry(List<QueueChange> changes, int fitting) {
         QueueRef queue = changes.get(fitting).queue();
         for (int i = fitting; i > 0 && changes.get(i).queue().equals(queue); i--) {

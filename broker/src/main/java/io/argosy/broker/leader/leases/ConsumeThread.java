@@ -9,12 +9,13 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * The loop on a thread of its own. The number of tasks is bounded: one per open call (the listener bounds those), one
- * per run that was applied, and one per result of the entry in flight. Waiting calls cost a timer each and no time.
+ * Runs the {@link EventLoop} on a dedicated thread. Its task queue is bounded implicitly: there is one task per open
+ * request (which the listener limits), one per applied batch, and one per result of the entry in flight. A waiting
+ * request costs one timer and no CPU time.
  */
 public final class ConsumeThread implements EventLoop {
 
-    /** So that timers and the end of the turn come to their right under load. */
+    /** Maximum number of tasks per iteration, so that timers and the end-of-iteration action also run under load. */
     private static final int TASKS_PER_TURN = 1024;
 
     private static final long FOREVER_NANOS = TimeUnit.HOURS.toNanos(1);
@@ -29,7 +30,7 @@ public final class ConsumeThread implements EventLoop {
     private long alarmsGiven;
     private volatile boolean closed;
 
-    /** @param onFatal stops the replica: a leader without its loop would answer no call */
+    /** @param onFatal stops the replica, because a leader without its event loop would respond to no consumer */
     public ConsumeThread(String name, LongSupplier nanoClock, Consumer<Throwable> onFatal) {
         this.nanoClock = nanoClock;
         this.onFatal = onFatal;

@@ -9,26 +9,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * What consumers have, of all groups and topics: a message that was alone when its consumer ended is to blame for that.
- * On the loop.
+ * Tracks each consumer's connection state and number of in-flight messages, across all groups and topics. This decides
+ * whether a failed attempt counts: a message is blamed for a consumer's crash only if the consumer held no other. Runs
+ * on the event loop.
  */
 public final class ConsumersAtWork {
 
-    /** A message that ends its consumer does so soon. */
+    /** How long a trial of a suspected poison message lasts. A message that crashes its consumer does so quickly. */
     private static final long TRIED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** Longer than it takes to see that a consumer has ended. */
+    /** How long a disconnected consumer is remembered. This is longer than it takes to detect a crash. */
     private static final long REMEMBERED_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     private static final class Consumer {
         int messages;
-        /** It has asked this leader for messages, and has not lost its connection since. */
+        /** Whether the consumer has polled this leader and has not lost a connection since. */
         boolean asks;
-        /** When it lost its connection last: its last answers may be lost with it. */
+        /** The time when the consumer last lost a connection, and possibly its latest responses. */
         Optional<Long> lostNanos = Optional.empty();
-        /** So many it had when it lost its connection; 0 once it asks again. */
+        /** The number of messages that the consumer held when it lost its connection; 0 once it polls again. */
         int hadMessages;
-        /** The one that it tries apart from others like it. */
+        /** The suspected poison message that the consumer is processing, in isolation from other suspects. */
         Optional<Delivery> tries = Optional.empty();
 
         long triesSinceNanos;
@@ -40,7 +41,7 @@ public final class ConsumersAtWork {
     private long term;
     private long passedMillis;
 
-    /** @param saidGoodbye a consumer ended in good order: no message did that */
+    /** @param saidGoodbye tests whether a consumer closed in an orderly way, so that no message is to blame */
     ConsumersAtWork(EventLoop loop, Predicate<String> saidGoodbye) {
         this.loop = loop;
         this.saidGoodbye = saidGoodbye;
@@ -52,7 +53,7 @@ public final class ConsumersAtWork {
         term = newTerm;
     }
 
-    /** This leader gave the message out, by its clock. */
+    /** Returns whether this leader granted the lease, so that its expiry time is based on this leader's clock. */
     boolean isOfThisTerm(Lease lease) {
         return lease.handleNonce() >>> Integer.SIZE == term;
     }
@@ -73,17 +74,17 @@ public final class ConsumersAtWork {
         }
     }
 
-    /** It asks for more. */
+    /** Records that the consumer polls for messages. */
     public void asks(String clientId) {
         Consumer consumer = consumer(clientId);
         if (!consumer.asks) {
-            consumer.tries = Optional.empty(); // What it tried did not end it.
+            consumer.tries = Optional.empty(); // The consumer has survived the suspected message.
         }
         consumer.asks = true;
         consumer.hadMessages = 0;
     }
 
-    /** It has lost its connection, or has ended. */
+    /** Records that the consumer has lost a connection or has terminated. */
     public void left(String clientId) {
         Consumer consumer = consumer(clientId);
         if (!tries(clientId)) {
@@ -103,8 +104,8 @@ public final class ConsumersAtWork {
     }
 
     /**
-     * Call it now and then: a consumer that ended is forgotten once it has nothing any more. For a while it may only
-     * seem to have nothing, because its topic is being changed.
+     * Removes terminated consumers that hold no messages. Call it periodically. Removal is delayed, because a consumer
+     * appears to hold nothing while its subscription is being reopened.
      */
     public void forgetEnded() {
         long nowNanos = loop.nanoTime();
@@ -117,9 +118,9 @@ public final class ConsumersAtWork {
                                 .isEmpty());
     }
 
-    // ---- suspects
+    // ---- suspected poison messages ----
 
-    /** It tries one that may end it, and has not had it for long. */
+    /** Returns whether the consumer is in the trial period of a suspected poison message. */
     public boolean tries(String clientId) {
         Consumer consumer = consumer(clientId);
         return consumer.tries.isPresent()
@@ -132,7 +133,7 @@ public final class ConsumersAtWork {
         consumer.triesSinceNanos = loop.nanoTime();
     }
 
-    /** It is done with the message, or has given it back: it lives. */
+    /** Records that the consumer has acknowledged or returned the message, and thus survived it. */
     void survived(String clientId, Delivery message) {
         Consumer consumer = consumer(clientId);
         if (consumer.tries.filter(message::equals).isPresent()) {
@@ -140,9 +141,9 @@ public final class ConsumersAtWork {
         }
     }
 
-    // ---- ends
+    // ---- attempt outcomes ----
 
-    /** Nobody acknowledged the message in its time. */
+    /** Classifies an attempt whose lease has expired. */
     End atItsTime(Delivery message) {
         Consumer consumer = consumer(message.lease.clientId());
         boolean reconnected = consumer.lostNanos
@@ -152,7 +153,7 @@ public final class ConsumersAtWork {
         return answerLost ? End.ANSWER_LOST : consumer.asks ? End.TIME_OVER : atItsEnd(message);
     }
 
-    /** Its consumer has ended, perhaps because of this very message. */
+    /** Classifies an attempt whose consumer has terminated, possibly because of this message. */
     End atItsEnd(Delivery message) {
         String clientId = message.lease.clientId();
         Consumer consumer = consumer(clientId);
@@ -165,12 +166,12 @@ public final class ConsumersAtWork {
         return alone || tried ? End.CONSUMER_ENDED : End.CONSUMER_ENDED_WITH_SEVERAL;
     }
 
-    /** For leases so much time has passed, in a test of an application. */
+    /** Advances the time for leases, in an application's test. */
     public void pass(Duration time) {
         passedMillis += time.toMillis();
     }
 
-    /** The time by which leases end. Setting a clock does not change it. */
+    /** Returns the monotonic time by which leases expire. Setting the wall clock does not change it. */
     long steadyMillis() {
         return TimeUnit.NANOSECONDS.toMillis(loop.nanoTime()) + passedMillis;
     }

@@ -2,15 +2,18 @@ package io.argosy.broker.leader.leases;
 
 import io.argosy.broker.state.group.Lease;
 
-/** One message that the group was given and is not done with: what this leader knows of it. On the loop. */
+/**
+ * The leader's state of one message that was delivered to a consumer group and is not acknowledged. The package
+ * documentation lists the state transitions. Used on the event loop only.
+ */
 final class Delivery {
 
     enum State {
-        /** No other consumer gets it until the time of its lease is over. */
+        /** The message is leased, and invisible to other consumers until the lease expires. */
         OUT,
-        /** It can be handed out again. */
+        /** The message is waiting for redelivery. */
         COMES_AGAIN,
-        /** It is on its way to the dead letters. */
+        /** The message is being moved to the dead-letter queue. */
         TO_LETTERS
     }
 
@@ -18,7 +21,10 @@ final class Delivery {
     final long offset;
     Lease lease;
     State state = State.OUT;
-    /** How its last attempt ended. Of an earlier leader's, only a failure in the lease tells that it was refused. */
+    /**
+     * The outcome of the last attempt. For an earlier leader's attempt, only a failure text in the lease reveals a
+     * nack.
+     */
     End end;
 
     /** Whether a connection ended or the leader changed since the delivery, so that an expiry is not the fault of the message. */
@@ -27,10 +33,10 @@ final class Delivery {
     /** The time of the last change of the lease. */
     long heardNanos;
 
-    /** So often its consumer has asked again for the answer that brought it. */
+    /** How many times the consumer has retried the receive request that delivered this message. */
     int repeats;
 
-    /** So many attempts ended and did not count. */
+    /** The number of failed attempts that did not count towards the maximum. */
     int excused;
 
     Delivery(LiveQueue queue, long offset, Lease lease) {

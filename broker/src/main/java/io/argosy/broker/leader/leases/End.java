@@ -1,20 +1,26 @@
 package io.argosy.broker.leader.leases;
 
 /**
- * How an attempt ends without an acknowledgement. One that counts may be the last: then the message becomes a dead
- * letter.
+ * The ways in which a delivery attempt ends without an acknowledgement. Only some count towards the maximum number of
+ * attempts, after which the message is dead-lettered.
  */
 enum End {
     REFUSED(true),
     /** A simple consumer is alive, and did not acknowledge the message within its invisible duration. */
     TIME_OVER(true),
-    /** Its consumer ended, and had nothing else; or was trying this message apart from others. */
+    /**
+     * The consumer terminated while it held only this message, or during this message's trial as a suspected poison
+     * message.
+     */
     CONSUMER_ENDED(true),
-    /** Its consumer ended, and any of its messages may be to blame. */
+    /** The consumer terminated while it held several messages, any of which may be the cause. */
     CONSUMER_ENDED_WITH_SEVERAL(false),
     /** The consumer closed in an orderly way. */
     TAKEN_BACK(false),
-    /** The consumer is alive, and may never have received the message. Every expiry at a push consumer ends so. */
+    /**
+     * The consumer is alive, and may never have received the message. Every expiry at a live push consumer has this
+     * outcome.
+     */
     ANSWER_LOST(false);
 
     final boolean counts;
@@ -23,7 +29,7 @@ enum End {
         this.counts = counts;
     }
 
-    /** As the dead letter says it. */
+    /** Returns the reason that is recorded in the dead-letter message. */
     String reason() {
         return this == REFUSED ? "refused by its consumer" : "not acknowledged in time";
     }

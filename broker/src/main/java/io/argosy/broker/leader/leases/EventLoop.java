@@ -1,27 +1,27 @@
 package io.argosy.broker.leader.leases;
 
-/** The one thread that owns what a leader knows ahead of the log. */
+/** The single thread that owns the leader's in-memory consumer state. */
 public interface EventLoop extends AutoCloseable {
 
-    /** Hands over a task; from any thread, never blocks. */
+    /** Submits a task. Thread-safe and non-blocking. */
     void execute(Runnable task);
 
-    /** Runs a task at a time of {@link #nanoTime}; on the loop only. */
+    /** Schedules a task for a time on the {@link #nanoTime} clock. Must be called on the event loop. */
     Timer at(long nanoTime, Runnable task);
 
-    /** Sets what runs on the loop each time when no task is left that could be run now. */
+    /** Sets the action that runs at the end of each iteration, after the ready tasks. */
     void onTurnEnd(Runnable action);
 
     long nanoTime();
 
-    /** From now on it runs what it was given. */
+    /** Starts to run the submitted tasks. */
     void start();
 
-    /** Runs nothing any more; waits for what it is doing. */
+    /** Stops the event loop, and waits for the running tasks to finish. */
     @Override
     void close();
 
-    /** A task that has not run yet. */
+    /** A scheduled task that can be canceled. */
     interface Timer {
         void cancel();
     }

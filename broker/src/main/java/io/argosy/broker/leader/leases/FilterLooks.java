@@ -20,7 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has a {@link Scout} look for one subscription, and knows which other consumers of its group are alive. On the loop.
+ * Runs one subscription's {@link Scout} scans on the workers, and determines which filters the group's consumers use.
+ * Runs on the event loop.
  */
 final class FilterLooks implements Selection.Outside {
 
@@ -29,7 +30,10 @@ final class FilterLooks implements Selection.Outside {
     private static final int ENOUGH = 1024;
     private static final long BYTES_MAX = 4 << 20;
     private static final long AUDIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
-    /** Nothing tells when the filters of a group change: a client may fall silent. */
+    /**
+     * The interval at which filters are evaluated again. No event reports a change, because a client may just stop
+     * responding.
+     */
     private static final long JUDGE_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -42,7 +46,7 @@ final class FilterLooks implements Selection.Outside {
     private final String group;
     private final TopicView topic;
     private Optional<LiveTerm.Room> room = Optional.empty();
-    /** What living clients told; empty while one may want something else. */
+    /** The group's filters; empty while those of some live client are unknown. */
     private Optional<Selection.Audience> audience = Optional.empty();
 
     private Set<Filter> asked = Set.of();
@@ -79,7 +83,7 @@ final class FilterLooks implements Selection.Outside {
     @Override
     public Optional<Selection.Audience> audience(Collection<Filter> askedNow) {
         if (group.startsWith(ResourceNames.REDRIVE_PREFIX)) {
-            // Letters that one redrive leaves out wait for the next one.
+            // Messages that one redrive's filter excludes must remain for the next redrive.
             return Optional.empty();
         }
         judgeAgainSoon();
@@ -96,7 +100,10 @@ final class FilterLooks implements Selection.Outside {
         return audience;
     }
 
-    /** Ends by itself: what is judged asks for the audience again, if there is anything. */
+    /**
+     * Schedules another evaluation. It repeats only while there is a backlog, because only then is {@link #audience}
+     * called.
+     */
     private void judgeAgainSoon() {
         if (!judgesAgain) {
             judgesAgain = true;

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/** How each group is served: by its own settings, and where it has none, as clients are told by default. Any thread. */
+/**
+ * Resolves the delivery settings of a consumer group from its own settings, the defaults and the feature level.
+ * Thread-safe.
+ */
 public final class GroupPolicies {
 
     private final AppliedProgress applied;
@@ -18,9 +21,9 @@ public final class GroupPolicies {
     private final BooleanSupplier ackTimeouts;
 
     /**
-     * @param attemptsEnd whether messages may become dead letters
-     * @param filtersKept whether the log may say which filters there are
-     * @param groupsWait whether groups in which everything fails may wait
+     * @param attemptsEnd whether the feature level has dead-letter queues
+     * @param filtersKept whether the feature level allows consumers' filters to be replicated
+     * @param groupsWait whether a consumer group may back off when all its messages fail
      * @param ackTimeouts whether the feature level has acknowledgement timeouts and renewable leases
      */
     public GroupPolicies(
@@ -36,7 +39,7 @@ public final class GroupPolicies {
         this.groupsWait = groupsWait;
     }
 
-    /** Whether messages become dead letters at some time. */
+    /** Returns whether delivery attempts are limited, so that messages can be dead-lettered. */
     public boolean attemptsEnd() {
         return attemptsEnd.getAsBoolean();
     }
@@ -51,30 +54,30 @@ public final class GroupPolicies {
         return applied.ackTimeout(group, fifo);
     }
 
-    /** Whether filters count after their last consumer left: all replicas must know how that is told. */
+    /** Returns whether filters still apply after their last consumer has left. All replicas must support this. */
     public boolean filtersAreKept() {
         return filtersKept.getAsBoolean();
     }
 
-    /** For how long they do. */
+    /** Returns how long a filter still applies after its last consumer has left. */
     Duration keepFilters(String group) {
         return applied.settings(group).keepFilters().orElse(GroupSettings.KEEP_FILTERS_DEFAULT);
     }
 
-    /** Whether the message is not delivered again if this attempt fails. */
+    /** Returns whether this is the last delivery attempt that the consumer group allows. */
     public boolean isLast(String group, int attempt) {
         return attemptsEnd() && attempt >= applied.settings(group).attemptsInForce();
     }
 
-    /** See {@link Outage}. */
+    /** Returns whether the group backs off when all its messages fail. See {@link Outage}. */
     boolean waitsIfAllFail(String group) {
         return groupsWait.getAsBoolean() && applied.settings(group).waitsIfAllFail();
     }
 
     /**
-     * How long a message stays invisible after a push consumer has refused it.
+     * Returns how long a message stays invisible after a push consumer's negative acknowledgement.
      *
-     * @param node the client asks for seconds as if they were milliseconds
+     * @param node whether this is the Node.js client, which sends a number of seconds as milliseconds
      */
     public long delayMillis(String group, int attempt, long askedMillis, boolean node) {
         GroupSettings own = applied.settings(group);
@@ -86,12 +89,12 @@ public final class GroupPolicies {
         return Math.max(askedMillis, delay.toMillis());
     }
 
-    /** Whether the group passes over what a topic had before it came. */
+    /** Returns whether a new group skips the messages that a topic already has. */
     public boolean startsAtTheEnd(String group) {
         return applied.settings(group).startsAtTheEnd();
     }
 
-    /** While it lasts, the group gets nothing. */
+    /** Returns the group's current pause, during which it receives no messages. */
     public Optional<Pause> pause(String group, long nowMillis) {
         return applied.settings(group).pause().filter(pause -> nowMillis < pause.untilMillis());
     }

@@ -4,17 +4,20 @@ import io.argosy.broker.state.group.Lease;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What one receive gets: runs of offsets, each with one lease. */
+/** The messages leased to one receive request, as ranges of offsets that each share a lease. */
 public final class HandOut {
 
-    /** Offsets first to first + count - 1 of a queue. */
+    /** A range of {@code count} consecutive offsets in a queue that share a lease. */
     public record Slice(LiveQueue queue, long first, int count, Lease lease) {}
 
     private final boolean repeated;
     private final List<Slice> slices = new ArrayList<>();
     private int messages;
 
-    /** @param repeated the client asks again for what it may have got: nothing to take back if it does not get this */
+    /**
+     * @param repeated whether this repeats an earlier response that may have arrived, so that its leases must not be
+     *     undone
+     */
     HandOut(boolean repeated) {
         this.repeated = repeated;
     }
@@ -35,7 +38,7 @@ public final class HandOut {
         return messages;
     }
 
-    /** The request that it answers; unless the client never asks for the same again. */
+    /** Returns the key of the receive request; 0 if the client never retries a request. */
     long attemptKey() {
         return slices.get(0).lease().attemptKey();
     }

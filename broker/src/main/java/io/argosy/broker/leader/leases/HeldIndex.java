@@ -14,7 +14,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/** {@link HeldMessages} by the end of their time, by the request that they answered, and by client. On the loop. */
+/**
+ * Indexes the {@link HeldMessages} by lease expiry, by receive request and by client, and accounts for their memory.
+ * Used on the event loop only.
+ */
 final class HeldIndex {
 
     private static final Comparator<Delivery> BY_TIME = Comparator.comparingLong(
@@ -22,12 +25,12 @@ final class HeldIndex {
             .thenComparingInt(delivery -> delivery.queue.ref.queueId())
             .thenComparingLong(delivery -> delivery.offset);
 
-    /** Of heap for a text beside its characters. */
+    /** The heap overhead of a string, excluding its characters. */
     private static final int TEXT_BYTES = 48;
 
     private final Share memory;
     private final Share failures;
-    /** Those that are out. */
+    /** The messages whose lease has not expired, ordered by expiry time. */
     private final NavigableSet<Delivery> inTheirTime = new TreeSet<>(BY_TIME);
 
     private final Map<Long, Set<Delivery>> byAttempt = new HashMap<>();
@@ -55,7 +58,7 @@ final class HeldIndex {
         }
     }
 
-    /** Before its lease changes. */
+    /** Removes a message. Must be called before its lease changes. */
     void remove(Delivery delivery) {
         Lease lease = delivery.lease;
         count--;
@@ -73,17 +76,20 @@ final class HeldIndex {
         }
     }
 
-    /** Here, and in what is applied; most texts have one byte for a character. */
+    /**
+     * Estimates the heap for a failure text, which is stored here and in the applied state, usually at one byte per
+     * character.
+     */
     private static int failureBytes(Lease lease) {
         return lease.failure().isEmpty() ? 0 : 2 * (TEXT_BYTES + lease.failure().length());
     }
 
-    /** Its time is over; it stays held, as the memory of the attempt. */
+    /** Marks the lease as expired. The message stays tracked, because its attempt count is still needed. */
     void over(Delivery delivery) {
         inTheirTime.remove(delivery);
     }
 
-    /** The next one whose time is over by now. */
+    /** Returns the message with the earliest lease that has expired by now. */
     Optional<Delivery> firstOver(long nowMillis) {
         return inTheirTime.isEmpty() || inTheirTime.first().lease.visibleAtMillis() > nowMillis
                 ? Optional.empty()
@@ -96,17 +102,19 @@ final class HeldIndex {
                 : OptionalLong.of(inTheirTime.first().lease.visibleAtMillis());
     }
 
-    /** What the request got that came with the key. */
+    /** Returns the messages that were delivered to the receive request with this key. */
     List<Delivery> ofAttempt(long attemptKey) {
         return List.copyOf(byAttempt.getOrDefault(attemptKey, Set.of()));
     }
 
-    /** Those whose time is not over that the caller chooses; it may change them then. */
+    /**
+     * Returns a copy of the matching messages with unexpired leases, so the caller may change them while it iterates.
+     */
     List<Delivery> inTheirTime(Predicate<Delivery> chosen) {
         return inTheirTime.stream().filter(chosen).toList();
     }
 
-    /** Clients that hold messages for as long as they live. */
+    /** Returns the push consumers that hold leases. */
     Set<String> autoRenewingClients() {
         return new LinkedHashSet<>(autoRenewing.keySet());
     }

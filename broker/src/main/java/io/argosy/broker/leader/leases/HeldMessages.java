@@ -16,61 +16,62 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * The messages of one group in one topic that were handed out and are not acknowledged: which receipt handles are good
- * for them, and what becomes of them. Each is a {@link Delivery}, and each attempt has an {@link End}.
+ * Tracks the delivered, unacknowledged messages of one consumer group in one topic. It validates receipt handles, and
+ * acknowledges, expires and changes leases. Each message is a {@link Delivery}, and each failed attempt has an
+ * {@link End}.
  *
- * <p>Decisions take effect here at once and reach the log by the {@link Journal}, in the same order. Not thread-safe;
- * knows no thread and no clock.
+ * <p>Changes take effect here immediately and are replicated through the {@link Journal} in the same order. Not
+ * thread-safe; callers pass in the time.
  */
 public final class HeldMessages {
 
-    /** Of heap for each: here, and in what is applied. */
+    /** The heap used per message, here and in the applied state together. */
     public static final int BYTES = 300;
 
     /**
-     * So often an attempt may end without that it counts: a message that ends each consumer in good order looks like a
-     * good one.
+     * The number of uncounted failures after which every failure counts. Otherwise a message that makes each consumer
+     * close in an orderly way would never be dead-lettered.
      */
     private static final int EXCUSED_MAX = 5;
 
-    /** So often an answer may get lost. */
+    /** Maximum number of times that a lost response is repeated. */
     private static final int REPEATS_MAX = 5;
 
-    /** For what follows, before the client is offered the same again. */
+    /** The redelivery delay after too many repeated responses, so that later messages are delivered first. */
     private static final long NEVER_ARRIVED_MILLIS = 10_000;
 
-    /** Less is no jump of a clock. */
+    /** The smallest change of the wall clock that is treated as a clock jump. */
     private static final long JUMP_MILLIS = 1_000;
 
-    /** Where changes go to be replicated. */
+    /** Receives the changes to replicate. */
     interface Journal {
         void record(QueueRef queue, ProgressChange change);
     }
 
-    /** What becomes of messages that were handed out as often as they may be. */
+    /** Decides when a message has used up its delivery attempts, and dead-letters it. */
     interface LastAttempts {
 
         boolean isLast(int attempt);
 
-        /** The message is not delivered again; it stays leased until it is {@link #buried}. */
+        /** Dead-letters a message. It stays leased until {@link #buried} is called. */
         void failed(QueueRef queue, long offset, Lease lease, String reason);
     }
 
-    /** What chooses the next message for a consumer. */
+    /** Selects messages for consumers, and is notified when more may be available. */
     interface Chooser {
 
         void comesAgain(Delivery delivery);
 
-        /** There may be something of the queue. */
+        /** Signals that the queue may have messages to deliver. */
         void look(LiveQueue queue);
     }
 
-    /** What a receipt handle is worth. */
+    /** The result of validating a receipt handle. */
     public enum Verdict {
         VALID,
-        /** Acknowledged before, with this handle or at least in its time. */
+        /** The message is already acknowledged, and the handle has not expired. */
         ACKNOWLEDGED,
-        /** Handed out again, its time is over, or of no message that was ever handed out. */
+        /** The handle has expired, the message was redelivered, or the handle names no delivered message. */
         INVALID
     }
 
@@ -93,7 +94,7 @@ public final class HeldMessages {
 
     private boolean closed;
     private long handlesFrom;
-    /** From steady time to the time of day, as it was last. */
+    /** The last observed difference between the wall clock and the monotonic clock. */
     private OptionalLong clockOffset = OptionalLong.empty();
 
     HeldMessages(
@@ -123,7 +124,7 @@ public final class HeldMessages {
         this.pushLeases = new PushLeases(this, index, consumers);
     }
 
-    /** Takes over what is applied; before anything else. */
+    /** Loads a queue's applied state. Must be called before any other use of the queue. */
     LiveQueue open(int queueId, QueueProgress progress, long end) {
         LiveQueue queue =
                 new LiveQueue(new QueueRef(group, topicId, queueId), progress, end, inOrder, groupBytes, consumers);
@@ -134,7 +135,7 @@ public final class HeldMessages {
         return queue;
     }
 
-    /** It is over: what was counted for it is free for others. */
+    /** Releases the memory and the consumers' lease counts. */
     void close() {
         queues.values()
                 .forEach(queue -> queue.deliveries.values().stream()
@@ -161,7 +162,7 @@ public final class HeldMessages {
         return Optional.ofNullable(queue(queueId).deliveries.get(offset));
     }
 
-    /** For views and tests. */
+    /** Returns the leader's view of the group's progress in a queue. */
     public Optional<QueueProgress> progress(int queueId) {
         return Optional.ofNullable(queues.get(queueId)).map(queue -> queue.progress);
     }
@@ -182,7 +183,7 @@ public final class HeldMessages {
         return index.isFull();
     }
 
-    /** There is no memory to know more of what is acknowledged above messages that are not. */
+    /** Returns whether the memory for tracking out-of-order acknowledgements is exhausted. */
     boolean knowsNoMore() {
         return ackedBytes.isFull();
     }
@@ -191,17 +192,17 @@ public final class HeldMessages {
         return index.nextExpiryMillis();
     }
 
-    /** Clients that hold messages for as long as they live. */
+    /** Returns the push consumers that hold leases. */
     public Set<String> autoRenewingClients() {
         return index.autoRenewingClients();
     }
 
     /**
-     * The leader's clock may be set, once others tell it the right time: what consumers got from this leader is theirs
-     * for as long as it was before. What earlier leaders said was by other clocks. Call it before a time by the clock
-     * becomes that of a lease.
+     * Shifts this leader's leases after a jump of its wall clock, so that their remaining duration stays the same.
+     * Leases of earlier leaders are based on other clocks and stay unchanged. Call it before a lease is computed from
+     * the wall clock.
      *
-     * @param nowMillis as the clock says
+     * @param nowMillis the current wall clock time
      */
     public void follow(long nowMillis) {
         long offset = nowMillis - consumers.steadyMillis();
@@ -214,12 +215,12 @@ public final class HeldMessages {
         }
     }
 
-    // ---- how attempts end
+    // ---- failed attempts ----
 
     /**
-     * A consumer is done with the message, and did not acknowledge it.
+     * Ends a delivery attempt that was not acknowledged.
      *
-     * @param visibleAtMillis from then on another one can get it, if that was not the last attempt
+     * @param visibleAtMillis the time from which the message can be redelivered, unless this was the last attempt
      */
     private void ends(Delivery delivery, End end, long visibleAtMillis) {
         if (delivery.lease.isStale()) {
@@ -243,7 +244,7 @@ public final class HeldMessages {
         }
     }
 
-    /** What was held until now comes again, or goes to the dead letters. */
+    /** Processes the expired leases: each message is queued for redelivery or dead-lettered. */
     public void expire(long nowMillis) {
         follow(nowMillis);
         for (Optional<Delivery> next = index.firstOver(nowMillis);
@@ -274,7 +275,7 @@ public final class HeldMessages {
         chooser.comesAgain(delivery);
     }
 
-    /** The consumer that had the message before the group went elsewhere is done with it: its message group goes on. */
+    /** Ends a stale lease, which dates from before a seek or skip. This unblocks the message group. */
     void staleEnds(Delivery delivery) {
         forget(delivery);
         if (delivery.lease.isSkipped()) {
@@ -284,7 +285,7 @@ public final class HeldMessages {
         }
     }
 
-    /** A client is gone: what it held becomes visible at the time, if it would not sooner. */
+    /** Ends the push leases of a departed client. Its messages become visible no later than the given time. */
     void release(String clientId, long visibleAtMillis) {
         if (index.hasAutoRenewing(clientId)) {
             index.inTheirTime(known ->
@@ -296,7 +297,7 @@ public final class HeldMessages {
         }
     }
 
-    /** These messages did not leave: as if they had not been handed out. */
+    /** Undoes the leases of messages that were never sent, without counting an attempt. */
     public void undo(int queueId, long first, int count, Lease handedOut) {
         LiveQueue queue = queue(queueId);
         for (Delivery known :
@@ -315,15 +316,15 @@ public final class HeldMessages {
         chooser.look(queue);
     }
 
-    // ---- answers that may be lost
+    // ---- lost responses ----
 
     /**
-     * The messages of the hand-out whose answer the client did not get, if it asks again with the same attempt id:
-     * again, without counting an attempt. What was acknowledged or has expired since is left out. If the client wants
-     * fewer by now, the rest is redelivered: at once after a simple consumer, and after 30 s after a push consumer.
+     * Returns the same messages again when a client retries a receive request with the same attempt ID, without
+     * counting an attempt. Messages that were acknowledged or have expired since are left out. If the client now
+     * requests fewer, the rest is redelivered: immediately for a simple consumer, and after 30 s for a push consumer.
      *
-     * <p>Some clients take no message of the largest size, and would ask for it for ever: then it is as if one of the
-     * messages had ended the client.
+     * <p>Some clients cannot accept a message of the maximum size and would retry forever. After {@link #REPEATS_MAX}
+     * retries, the attempt is treated as if the messages had crashed the client.
      */
     public HandOut again(Subscription.Claim claim, long nowMillis) {
         follow(nowMillis);
@@ -377,9 +378,9 @@ public final class HeldMessages {
                 .forEach(known -> known.doubted = true);
     }
 
-    // ---- receipt handles
+    // ---- receipt handles ----
 
-    /** Handles with a lower nonce are of an earlier group of the name, which was deleted. */
+    /** Sets the lowest valid nonce. Handles with a lower nonce belong to a deleted group of the same name. */
     void handlesFrom(long nonce) {
         handlesFrom = nonce;
     }
@@ -389,8 +390,8 @@ public final class HeldMessages {
     }
 
     /**
-     * As {@link #judge}, when a consumer uses the handle. If the group went elsewhere since, that tells that the
-     * consumer is done with the message.
+     * Validates a handle that a consumer presents. If its lease is stale after a seek, this also ends the lease,
+     * because the consumer has finished with the message.
      */
     public Verdict use(ReceiptHandle handle, long nowMillis) {
         follow(nowMillis);
@@ -434,8 +435,9 @@ public final class HeldMessages {
         if (lease.isPresent() && lease.get().nonce() == handle.nonce()) {
             return lease.get().visibleAtMillis() > nowMillis ? Verdict.VALID : Verdict.INVALID;
         }
-        // The leader that handed out died before the hand-out reached the log: its handle is good all the same (D20),
-        // until the message is handed out again. Not every hand-out counts as an attempt, but each has a higher number.
+        // A handle stays valid until redelivery even if its leader failed before the lease was replicated (D20).
+        // Compare nonces and not attempts: every delivery has a higher nonce, but not every delivery counts as an
+        // attempt.
         boolean unheardOf = lease.map(Lease::nonce).orElse(0L) < handle.nonce();
         return unheardOf && inItsTime ? Verdict.VALID : Verdict.INVALID;
     }
@@ -462,7 +464,7 @@ public final class HeldMessages {
         return true;
     }
 
-    // For those that are valid:
+    // ---- operations on valid handles ----
 
     public void ack(ReceiptHandle handle) {
         outage.succeeded();
@@ -474,23 +476,23 @@ public final class HeldMessages {
         finish(queue, new ProgressChange.Acked(handle.offset(), 1));
     }
 
-    /** A client that renews automatically has failed with the message; {@link #changeVisibility} follows. */
+    /** Records a push consumer's negative acknowledgement. The caller then calls {@link #changeVisibility}. */
     public void refused(ReceiptHandle handle) {
         outage.failed(handle.queueId(), handle.offset(), End.REFUSED);
     }
 
-    /** If the attempt that the handle stands for fails, there is no other. */
+    /** Returns whether the handle belongs to the last delivery attempt. */
     public boolean isLast(ReceiptHandle handle) {
         return lastAttempts.isLast(handle.attempt());
     }
 
     /**
-     * A client that renews automatically refuses the message with this call; any other keeps it until then.
+     * Changes when a message becomes visible. For a push consumer this is a negative acknowledgement; a simple consumer
+     * keeps the message until then.
      *
-     * @param freshNonce for the new handle, if the change makes the old one invalid: clients that renew automatically
-     *     go on using the old one
-     * @param failure why it refuses; kept if there is memory for it
-     * @return the handle that is good from now on
+     * @param freshNonce the nonce of a simple consumer's new handle; a push consumer keeps using the old handle
+     * @param failure the reason for a negative acknowledgement, which is stored if there is memory for it
+     * @return the handle that is valid from now on
      */
     public ReceiptHandle changeVisibility(
             ReceiptHandle handle, String clientId, long visibleAtMillis, long freshNonce, String failure) {
@@ -517,13 +519,13 @@ public final class HeldMessages {
                 handle.autoRenew());
     }
 
-    /** No other consumer gets the message until then. */
+    /** Leases the message to the client until the given time, and keeps its receipt handle valid. */
     public Lease keep(ReceiptHandle handle, String clientId, long visibleAtMillis) {
         Lease lease = new Lease(handle.attempt(), visibleAtMillis, handle.nonce(), clientId, 0, false);
         return lease(queue(handle.queueId()), handle.offset(), 1, lease).lease;
     }
 
-    /** The message stays where it is until then, and the log knows that. */
+    /** Ensures that the handle has a recorded lease that lasts at least until the given time. */
     public void hold(ReceiptHandle handle, String clientId, long untilMillis) {
         boolean isHeld = find(handle.queueId(), handle.offset())
                 .filter(known -> known.lease.nonce() == handle.nonce() && known.lease.visibleAtMillis() >= untilMillis)
@@ -533,9 +535,9 @@ public final class HeldMessages {
         }
     }
 
-    // ---- messages that are moved
+    // ---- moves to and from the dead-letter queue ----
 
-    /** Offsets below the given one that were handed out at least once and are not acknowledged, ascending. */
+    /** Returns the offsets below the limit that were delivered and are not acknowledged, in ascending order. */
     public List<Long> attempted(int queueId, long below) {
         return queue(queueId).deliveries.headMap(below, false).values().stream()
                 .filter(known -> known.lease.wasHeard() && !known.lease.isStale())
@@ -544,9 +546,10 @@ public final class HeldMessages {
     }
 
     /**
-     * No consumer gets the message until then, because it is being moved. The one that has it may still acknowledge it.
+     * Prevents redelivery until the given time, because the message is being moved. Its current consumer can still
+     * acknowledge it.
      *
-     * @return as it is leased now; empty if it is acknowledged
+     * @return the current lease; empty if the message is acknowledged
      */
     public Optional<Lease> reserve(int queueId, long offset, long visibleAtMillis) {
         Optional<Delivery> known = find(queueId, offset);
@@ -556,9 +559,9 @@ public final class HeldMessages {
     }
 
     /**
-     * As {@link #reserve}, also if the message was never delivered.
+     * Reserves a message like {@link #reserve}, even if it was never delivered.
      *
-     * @param freshNonce for that case
+     * @param freshNonce the nonce for the lease of a message that was never delivered
      */
     public Optional<Lease> takeAway(int queueId, long offset, long visibleAtMillis, long freshNonce) {
         LiveQueue queue = queue(queueId);
@@ -571,7 +574,7 @@ public final class HeldMessages {
         return reserve(queueId, offset, visibleAtMillis);
     }
 
-    /** Another message of the message group, for which the rest of it waits. */
+    /** Returns the offset of another message that blocks the same message group. */
     public OptionalLong heldBeside(int queueId, long offset, int hash) {
         return queue(queueId)
                 .groups
@@ -579,14 +582,14 @@ public final class HeldMessages {
                 .orElse(OptionalLong.empty());
     }
 
-    /** The log says that the message is done with; nothing happens if it has another lease by now. */
+    /** Applies a committed move, unless the message has another lease by now. */
     public void buried(int queueId, long offset, long nonce) {
         if (find(queueId, offset).filter(known -> known.lease.nonce() == nonce).isPresent()) {
             buried(queueId, offset);
         }
     }
 
-    /** The same, unless the group has gone elsewhere since the handle was made. */
+    /** Applies an acknowledgement that an atomic send has committed, unless the group was reset since the delivery. */
     public void settled(ReceiptHandle handle) {
         LiveQueue queue = queue(handle.queueId());
         if (handle.nonce() >= Math.max(handlesFrom, queue.progress.handlesFrom())) {
@@ -595,7 +598,7 @@ public final class HeldMessages {
         }
     }
 
-    /** The log says that the message is finished, even if a consumer got it meanwhile. */
+    /** Applies a committed move or acknowledgement, even if the message was redelivered in the meantime. */
     public void buried(int queueId, long offset) {
         LiveQueue queue = queue(queueId);
         find(queueId, offset).ifPresent(delivery -> {
@@ -615,7 +618,7 @@ public final class HeldMessages {
         }
     }
 
-    /** The log does not have these messages any more: they will not be delivered. */
+    /** Drops the messages below the offset, which retention has deleted. */
     public void lost(int queueId, long minOffset) {
         LiveQueue queue = queue(queueId);
         if (minOffset > queue.progress.base()) {
@@ -624,7 +627,7 @@ public final class HeldMessages {
         }
     }
 
-    // ---- changes
+    // ---- state changes ----
 
     /** Records that the group is done with messages, which may unblock their message groups. */
     private void finish(LiveQueue queue, ProgressChange done) {
@@ -636,7 +639,7 @@ public final class HeldMessages {
         lease(delivery.queue, delivery.offset, 1, lease);
     }
 
-    /** @return the last one */
+    /** Leases a range of messages, and returns the last one. */
     Delivery lease(LiveQueue queue, long first, int count, Lease lease) {
         Delivery last = null;
         for (long offset = first; offset < first + count; offset++) {
@@ -663,7 +666,7 @@ public final class HeldMessages {
         }
     }
 
-    /** No consumer has it any more. */
+    /** Records that the message is no longer leased to a consumer. */
     private void isBack(Delivery delivery, Delivery.State state) {
         if (delivery.state == Delivery.State.OUT && !closed) {
             consumers.givesBack(delivery.lease.clientId());
@@ -681,7 +684,7 @@ public final class HeldMessages {
         index.remove(delivery);
     }
 
-    /** The group is done with it. */
+    /** Stops tracking a message that the group has finished with. */
     void forget(Delivery delivery) {
         takeOff(delivery);
         delivery.queue.deliveries.remove(delivery.offset);

@@ -17,22 +17,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts for operators what waits for filters that no consumer has now, by what is applied here. One thread at a time.
+ * Counts, for operators, the backlog of filters that no consumer currently uses. It reads this replica's applied state.
+ * Used by one thread at a time.
  */
 public final class KeptMessages {
 
     private static final Logger log = LoggerFactory.getLogger(KeptMessages.class);
 
-    /** Of one filter: then there are more. */
+    /** The number of messages at which counting stops for one filter. */
     private static final int COUNTED_MAX = 10_000;
 
-    /** For one question, of all filters together; each reads some megabytes at most. */
+    /** Maximum number of scans per request, for all filters together. Each scan reads a few megabytes at most. */
     private static final int LOOKS_MAX = 64;
 
     private static final int ENOUGH = 1024;
     private static final long BYTES_MAX = 4 << 20;
 
-    /** One filter in one topic, with the queues that are left. */
+    /** The running count for one filter in one topic, with the queues that remain to be scanned. */
     private static final class Count {
         final TopicView topic;
         final KeptFilter kept;
@@ -61,7 +62,7 @@ public final class KeptMessages {
         this.answer = answer;
     }
 
-    /** Any thread; answers at once if there is no such filter. */
+    /** Counts the backlog of each absent filter of the group. Responds immediately if there is none. Thread-safe. */
     public static void count(Leases leases, String group, Consumer<List<AbsentFilter>> answer) {
         KeptMessages kept = new KeptMessages(leases, group, answer);
         for (TopicView topic : leases.topics().all()) {
@@ -75,8 +76,8 @@ public final class KeptMessages {
     }
 
     /**
-     * How many such filters the group has in the topic; none while it is not known what its consumers have, as after a
-     * change of leader. Reads no message; any thread.
+     * Returns the number of the group's absent filters in the topic; 0 while the consumers' filters are unknown, as
+     * after a leader change. Reads no messages. Thread-safe.
      */
     public static int filters(Leases leases, String group, TopicView topic) {
         int found = find(leases, group, topic).size();

@@ -7,7 +7,10 @@ import io.argosy.broker.state.topic.Topics;
 import java.time.InstantSource;
 import java.util.concurrent.Executor;
 
-/** Which consumer has which message, as the leader decided ahead of the log, with what it takes to change that. */
+/**
+ * The components that the lease and dead-letter code shares: the leader's lease state, and the services that read
+ * messages and replicate changes.
+ */
 public record Leases(
         LiveTerm term,
         ChangeProposer proposer,

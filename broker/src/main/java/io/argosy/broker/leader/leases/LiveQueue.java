@@ -8,39 +8,48 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** One queue of a {@link Subscription}: progress ahead of the log, and what can be handed out. */
+/**
+ * The leader's state of one queue in a {@link Subscription}: the group's progress, including unreplicated changes, and
+ * the messages that can be delivered.
+ */
 public final class LiveQueue {
 
     public final QueueRef ref;
     final QueueProgress progress;
     final NavigableMap<Long, Delivery> deliveries = new TreeMap<>();
-    /** Those that come again. */
+    /** The messages that are waiting for redelivery. */
     final NavigableMap<Long, Delivery> due = new TreeMap<>();
 
-    /** The last of them that was a trial ({@link Outage}). */
+    /** The offset of the last redelivery that was a trial during an {@link Outage}. */
     long tried = -1;
 
-    /** The last trial of a message that was never out, if it took the newest. */
+    /** The offset of the last trial of an undelivered message, if that trial took the newest message; otherwise -1. */
     long triedNewest = -1;
 
     final PoisonMessages poison;
-    /** After the last message that is applied here. */
+    /** The offset after the last applied message. */
     long end;
-    /** In the ring of queues that have something. */
+    /** Whether the queue is in the subscription's round-robin list of queues with messages. */
     boolean listed;
-    /** Below, no message is left that no filter wants; as judged by the filters of that number ({@link Selection}). */
+    /**
+     * The offset below which all unmatched messages are skipped, for the {@link Selection} generation in
+     * {@link #judgedBy}.
+     */
     long settled;
 
     int judgedBy;
-    /** Below, messages hold up nothing that none of these filters wants; where messages come in order. */
+    /**
+     * In an ordered topic, the offset below which a message blocks its message group only if a {@link #present} filter
+     * matches it.
+     */
     long asideBelow;
 
     List<Lookahead> present = List.of();
-    /** The base at which was looked last what other filters want of the rest. */
+    /** The base offset at which the filters were last evaluated for the rest of the queue. */
     long judgedAt = -1;
-    /** What {@link #progress} has above its base, as it was counted last. */
+    /** The memory that is currently charged for the acknowledgements above the base of {@link #progress}. */
     long ackedBytes;
-    /** Where messages come in order. */
+    /** The message groups; empty unless the topic is ordered. */
     final Optional<MessageGroups> groups;
 
     LiveQueue(
@@ -60,7 +69,7 @@ public final class LiveQueue {
                 : Optional.empty();
     }
 
-    /** It waits for consumers that are away. */
+    /** Returns whether the message is set aside, because only absent consumers' filters can match it. */
     private boolean isAside(long offset) {
         if (offset >= asideBelow) {
             return false;
@@ -73,12 +82,12 @@ public final class LiveQueue {
         return true;
     }
 
-    /** A client comes with the filter, and something is aside that it may want. */
+    /** Returns whether messages are set aside that a client with this new filter may match. */
     boolean isAsideFor(Filter filter) {
         return asideBelow > 0 && present.stream().noneMatch(ahead -> ahead.filter.equals(filter) && !ahead.isDropped());
     }
 
-    /** What was aside may be wanted now. */
+    /** Reconsiders the messages that were set aside, because a filter may match them now. */
     void callBack() {
         if (asideBelow > 0) {
             asideBelow = 0;
@@ -86,7 +95,7 @@ public final class LiveQueue {
         }
     }
 
-    /** It may be that there is no memory to hand it out. */
+    /** Returns whether the queue may have a message to deliver, regardless of memory limits. */
     boolean hasSomething() {
         return groups.map(known -> known.hasFree() || known.wantsLook(end))
                 .orElseGet(() -> !due.isEmpty() || progress.next() < end);

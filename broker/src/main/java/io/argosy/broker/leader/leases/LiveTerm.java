@@ -40,49 +40,52 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What this replica knows ahead of the log while it leads: one {@link Subscription} for each group and topic that
- * consumers have asked for. Built in each term from what is applied after that term's read barrier, dropped when the
- * term ends. On the loop only.
+ * The leader's in-memory consumer state for one Raft term, which is ahead of the log: one {@link Subscription} for each
+ * consumer group and topic in use. It is built from the applied state after the term's read barrier, and discarded when
+ * the term ends. Runs on the event loop.
  */
 public final class LiveTerm {
 
     private static final Logger log = LoggerFactory.getLogger(LiveTerm.class);
     private static final long BARRIER_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /** So often is looked what does not tell when it changes. */
+    /** The polling interval for conditions whose change triggers no event. */
     private static final long LOOK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long SAY_AGAIN_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** A call that waits for messages. */
+    /** A long-polling request that waits for messages. */
     public interface Waiter {
 
-        /** There may be something: true if the call needs to wait no longer. */
+        /** Tries to serve the request, and returns true if it no longer waits. */
         boolean tryAgain();
 
-        /** This replica does not lead any more. */
+        /** Fails the request, because this replica is no longer the leader. */
         void notLeader();
 
-        /** The topic is gone. */
+        /** Fails the request, because the topic was deleted. */
         void topicDeleted();
     }
 
     private enum State {
         FOLLOWING,
-        /** Leads, but has not yet confirmed that everything before its term is applied. */
+        /**
+         * This replica is the leader, and waits until all entries of earlier terms are applied. It then enters
+         * {@link #LEADING}. The end of the term leads back to {@link #FOLLOWING}.
+         */
         CONFIRMING,
         LEADING
     }
 
-    /** A call that came before it was clear whether this replica leads. */
+    /** A request that is deferred until the leadership is confirmed or its subscription is resumed. */
     private record Undecided(Runnable leading, Runnable notLeader) {}
 
     public record Key(String group, int topicId) {}
 
-    /** A message that must not be delivered again. */
+    /** A message whose last delivery attempt has failed. */
     public record Failed(Room room, QueueRef queue, long offset, Lease lease, String reason) {}
 
-    /** A subscription with the calls that wait for its messages. */
+    /** A subscription with its long-polling requests and timers. */
     public final class Room {
 
         public final Key key;
@@ -96,7 +99,10 @@ public final class LiveTerm {
         private boolean serving;
         private Optional<EventLoop.Timer> expiry = Optional.empty();
         private long expiryMillis = Long.MAX_VALUE;
-        /** How many messages it held when the operator was told that it gets no more; 0 before that. */
+        /**
+         * The number of in-flight messages when the last warning about suspended delivery was logged; 0 before the
+         * first.
+         */
         private int fullAt;
 
         private long saidNanos;
@@ -112,12 +118,15 @@ public final class LiveTerm {
             this.subscription = subscription;
         }
 
-        /** The term or the topic of this room is over: what it knows is worth nothing. */
+        /**
+         * Returns whether this state is obsolete, for example after the end of the term, a seek or the topic's
+         * deletion.
+         */
         public boolean closed() {
             return closed;
         }
 
-        /** Serves the calls that wait while there are messages, and sets the alarm for the next lease that ends. */
+        /** Serves the waiting requests while there are messages, and schedules a timer for the next lease expiry. */
         public void wake() {
             if (closed || !open || serving) {
                 return;
@@ -130,14 +139,14 @@ public final class LiveTerm {
                 waiters.pollFirst();
             }
             if (subscription.isSelective() || outage.waits()) {
-                // What the first one does not want, or may not try, may be what another one waits for.
+                // Another request may accept a message that the first one filters out or may not get as a trial.
                 waiters.removeIf(Waiter::tryAgain);
             }
             serving = false;
             setAlarm();
         }
 
-        /** As {@link #wake}. The alarm would ring too late by the time that has passed. */
+        /** Calls {@link #wake} after time was skipped, and replaces the timer, which would now fire too late. */
         private void wakeAfterTimePassed() {
             expiry.ifPresent(EventLoop.Timer::cancel);
             expiryMillis = Long.MAX_VALUE;
@@ -145,8 +154,8 @@ public final class LiveTerm {
         }
 
         private void setAlarm() {
-            // A call that waits wants messages whose lease ends. A last attempt that fails must be noticed even if no
-            // call waits.
+            // Waiting requests need expired messages, and a failed last attempt must be detected even if no request
+            // waits.
             OptionalLong next = waiters.isEmpty() && !policies.attemptsEnd()
                     ? OptionalLong.empty()
                     : subscription.held.nextExpiryMillis();
@@ -166,12 +175,15 @@ public final class LiveTerm {
             }
         }
 
-        /** The group is paused, or other groups have the memory: no event tells when that ends. */
+        /** Retries the waiting requests soon. No event signals the end of a pause or of a memory shortage. */
         public void lookAgainSoon() {
             lookAgain(LOOK_AGAIN_NANOS);
         }
 
-        /** The group waits: until its next trial, or until an operator changes its settings. */
+        /**
+         * Retries the waiting requests during a backoff: at the next trial, or sooner in case an operator changes the
+         * settings.
+         */
         public void awaitTrial() {
             long nanos = TimeUnit.MILLISECONDS.toNanos(outage.untilTrialMillis());
             lookAgain(nanos > 0 ? Math.min(nanos, LOOK_AGAIN_NANOS) : LOOK_AGAIN_NANOS);
@@ -187,7 +199,10 @@ public final class LiveTerm {
             }
         }
 
-        /** Once, and again only after the group has acknowledged a tenth of what it held, at most once a minute. */
+        /**
+         * Logs why delivery is suspended. The warning repeats at most once a minute, and only after the number of
+         * in-flight messages has dropped by a tenth.
+         */
         public void sayWhyNothingCame(Subscription.Shortage shortage) {
             boolean said = fullAt > 0
                     && (subscription.held.count() > fullAt - fullAt / 10
@@ -232,7 +247,7 @@ public final class LiveTerm {
     private State state = State.FOLLOWING;
     private long term;
     private long beganMillis;
-    /** The time until which renewable leases of earlier leaders last at least. */
+    /** The earliest time at which a renewable lease of an earlier leader can expire. */
     private long graceEndMillis;
 
     private long noncesGiven;
@@ -242,11 +257,11 @@ public final class LiveTerm {
     private final ResponsesInFlight responses = new ResponsesInFlight();
     private final Map<Key, Room> rooms = new LinkedHashMap<>();
     private final Map<Integer, Set<Room>> roomsOfTopic = new HashMap<>();
-    /** Other threads read it. */
+    /** Concurrent, because other threads read the backoff state. */
     private final Map<Key, SubscriptionHistory> histories = new ConcurrentHashMap<>();
 
     private final Set<String> knownGroups = new HashSet<>();
-    /** Calls of groups that are about to go on elsewhere. */
+    /** The deferred requests of subscriptions that are suspended, for example during a seek. */
     private final Map<Key, List<Undecided>> suspended = new HashMap<>();
 
     private Optional<CompletableFuture<Void>> confirmation = Optional.empty();
@@ -286,7 +301,7 @@ public final class LiveTerm {
         this.liveness = liveness;
     }
 
-    /** Called at the end of each term, after the rooms were closed. */
+    /** Adds a listener that runs at the end of each term, after the subscriptions are closed. */
     public void onEnd(Runnable listener) {
         onEnd.add(listener);
     }
@@ -304,7 +319,10 @@ public final class LiveTerm {
         }
     }
 
-    /** Forgets what it knows ahead of the log and begins again, after a new barrier if this replica still leads. */
+    /**
+     * Discards the in-memory state. If this replica is still the leader, it rebuilds the state after a new read
+     * barrier.
+     */
     public void restart(Leadership.View view) {
         if (state != State.FOLLOWING) {
             end();
@@ -312,12 +330,15 @@ public final class LiveTerm {
         }
     }
 
-    /** Runs {@link #whenLeading} on the loop. Any thread. */
+    /** Runs {@link #whenLeading} on the event loop. Thread-safe. */
     public void executeAsLeader(Runnable action, Runnable notLeader) {
         loop.execute(() -> whenLeading(action, notLeader));
     }
 
-    /** Runs one of the two: now, or when it is known whether this replica leads. */
+    /**
+     * Runs the action if this replica is the leader, and otherwise {@code notLeader}. Waits while the leadership is
+     * unconfirmed.
+     */
     public void whenLeading(Runnable action, Runnable notLeader) {
         switch (state) {
             case LEADING -> action.run();
@@ -326,12 +347,17 @@ public final class LiveTerm {
         }
     }
 
-    /** Unique in the group: no other hand-out ever had it, because a process leads a term at most once. */
+    /**
+     * Returns a nonce that is unique in the broker group, because it contains the term and each term has one leader.
+     */
     public long nextNonce() {
         return term << 32 | (++noncesGiven & 0xffff_ffffL);
     }
 
-    /** Done when a quorum round that begins after this call has confirmed that this replica leads; one per turn. */
+    /**
+     * Returns a future that completes when a quorum round that begins after this call has confirmed the leadership. All
+     * calls in one event loop iteration share a round.
+     */
     public CompletableFuture<Void> confirmation() {
         if (confirmation.isEmpty()) {
             confirmation = Optional.of(new CompletableFuture<>());
@@ -339,14 +365,14 @@ public final class LiveTerm {
         return confirmation.get();
     }
 
-    /** At the end of the loop's turn. */
+    /** Starts the quorum round for {@link #confirmation}. Called at the end of each event loop iteration. */
     public void flush() {
         long confirmed = term;
         confirmation.ifPresent(waiting -> readIndex(failure -> {
             if (failure.isPresent()) {
                 waiting.completeExceptionally(failure.get());
             } else if (leadership.view().term() != confirmed) {
-                // It leads again, and knows nothing of what was handed out before.
+                // This replica is the leader of a later term, which does not know the earlier leases.
                 waiting.completeExceptionally(new RaftNode.NotLeaderException("its term is over"));
             } else {
                 waiting.complete(null);
@@ -355,14 +381,14 @@ public final class LiveTerm {
         confirmation = Optional.empty();
     }
 
-    /** Creates the group if it does not exist yet; the caller does not wait for that. */
+    /** Creates the consumer group in the background if it does not exist. */
     public void mention(String group) {
         if (knownGroups.add(group) && !applied.exists(group)) {
             proposer.createGroup(group);
         }
     }
 
-    /** Runs the action with the room once it is open; only while leading. */
+    /** Runs the action once the subscription is open. Must be called only while this replica is the leader. */
     public void enter(String group, TopicView topic, Consumer<Room> action, Runnable notLeader) {
         Key key = new Key(group, topic.topicId());
         List<Undecided> held = suspended.get(key);
@@ -384,7 +410,7 @@ public final class LiveTerm {
         }
     }
 
-    /** Whether a consumer of the group has asked for messages of the topic. */
+    /** Returns whether the subscription is loaded, as it is once a consumer of the group has polled the topic. */
     public boolean knows(Key key) {
         return rooms.containsKey(key);
     }
@@ -393,12 +419,12 @@ public final class LiveTerm {
         return consumers;
     }
 
-    /** Any thread. */
+    /** Returns the responses in flight. Thread-safe. */
     public ResponsesInFlight responses() {
         return responses;
     }
 
-    /** Call it every few seconds. */
+    /** Confirms the push leases that are old enough. Call it every few seconds. */
     public void confirmOldLeases() {
         rooms.values().forEach(room -> room.subscription.held.pushLeases.confirmOld());
         histories.forEach((key, history) -> {
@@ -417,7 +443,7 @@ public final class LiveTerm {
                 .ifPresentOrElse(topic -> newRoom(key, topic), history.deliveryNanos::clear);
     }
 
-    /** Lets time pass at once, in a test of an application. The clock must have moved already. */
+    /** Skips time in an application's test. The clock must have been advanced already. */
     public void skipTime(Duration time) {
         consumers.pass(time);
         if (time.compareTo(LeaseRenewal.TOTAL_MAX) < 0) {
@@ -427,17 +453,23 @@ public final class LiveTerm {
         List.copyOf(rooms.values()).forEach(Room::wakeAfterTimePassed);
     }
 
-    /** Call it every few seconds: what operators are told stays true while no consumer asks. */
+    /**
+     * Refreshes the backoff states, so that operators see current values while no consumer polls. Call it every few
+     * seconds.
+     */
     public void lookAtOutages() {
         histories.values().forEach(history -> history.outage.waits());
     }
 
-    /** Empty unless everything fails. Any thread. */
+    /** Returns the subscription's backoff; empty unless all its messages fail. Thread-safe. */
     public Optional<Outage.Waiting> waiting(Key key) {
         return Optional.ofNullable(histories.get(key)).flatMap(history -> history.outage.told());
     }
 
-    /** A connection of the client ended: perhaps its last answers with it. */
+    /**
+     * Shortens a client's unconfirmed leases after one of its connections has ended, since responses may have been
+     * lost.
+     */
     public void disconnected(String clientId) {
         consumers.left(clientId);
         for (Room room : List.copyOf(rooms.values())) {
@@ -451,7 +483,7 @@ public final class LiveTerm {
         return rooms.values();
     }
 
-    /** New messages are applied. */
+    /** Serves the topic's waiting requests after new messages were applied. */
     public void advanced(int topicId, int queueId, long maxOffset) {
         for (Room room : roomsOfTopic.getOrDefault(topicId, Set.of())) {
             if (room.open) {
@@ -488,7 +520,7 @@ public final class LiveTerm {
         return room != null && !room.waiters.isEmpty();
     }
 
-    /** What is known of the group ahead of the log is void; later calls find what is applied. */
+    /** Discards the group's in-memory state. Later requests load the applied state. */
     public void groupDeleted(String group) {
         knownGroups.remove(group);
         histories.keySet().removeIf(key -> key.group.equals(group));
@@ -500,9 +532,10 @@ public final class LiveTerm {
     }
 
     /**
-     * The group gets no messages of the topic until {@link #resume}; calls that wait for some ask again.
+     * Closes the subscription and defers new requests until {@link #resume}. Waiting requests fail, and clients retry
+     * them.
      *
-     * @return false if it is so already
+     * @return false if the subscription is already suspended
      */
     public boolean suspend(Key key) {
         if (suspended.putIfAbsent(key, new ArrayList<>()) != null) {
@@ -517,24 +550,27 @@ public final class LiveTerm {
         return true;
     }
 
-    /** Not any more if the term has ended since. */
+    /** Returns whether the subscription is suspended. The end of the term ends a suspension. */
     public boolean isSuspended(Key key) {
         return suspended.containsKey(key);
     }
 
-    /** From now on calls find what is applied. */
+    /** Ends a suspension. The deferred requests load the applied state. */
     public void resume(Key key) {
         Optional.ofNullable(suspended.remove(key)).ifPresent(held -> held.forEach(call -> call.leading.run()));
     }
 
-    /** Forgets what is known ahead of the log once it is in there: later calls then find the topic as it is now. */
+    /**
+     * Reloads the subscription once its pending changes are committed, so that later requests see the current topic and
+     * offsets.
+     */
     public void reopen(Key key) {
         if (suspend(key)) {
             proposer.answer(outcome -> resumeOnceStored(key, outcome));
         }
     }
 
-    /** Not earlier: a call would find the old state. */
+    /** Resumes once the pending changes are committed. A request that ran earlier would load the old state. */
     public void resumeOnceStored(Key key, Proposals.Outcome<?> outcome) {
         if (outcome.isLater()) {
             proposer.answer(later -> resumeOnceStored(key, later));
@@ -562,13 +598,13 @@ public final class LiveTerm {
             if (failure.isEmpty()) {
                 begin();
             } else {
-                // Either the term ends soon, and leadership() says so, or the quorum comes back.
+                // Retry until the quorum is back, or until leadership() reports the end of the term.
                 loop.at(loop.nanoTime() + BARRIER_RETRY_NANOS, () -> barrier(confirmed));
             }
         }));
     }
 
-    /** @param listener hears why it failed, if it did; on any thread */
+    /** @param listener receives the failure, or empty on success; called on any thread */
     private void readIndex(Consumer<Optional<Throwable>> listener) {
         CompletableFuture<Long> unused =
                 raft.readIndex().whenComplete((index, failure) -> listener.accept(Optional.ofNullable(failure)));
@@ -607,7 +643,7 @@ public final class LiveTerm {
         onEnd.forEach(Runnable::run);
     }
 
-    /** @param known the topic as the call found it, which may have changed since */
+    /** @param known the topic as the request saw it, which may have changed since */
     private Room newRoom(Key key, TopicView known) {
         TopicView topic = topics.topic(key.topicId).orElse(known);
         Map<Integer, QueueProgress> progress = applied.copyOf(key.group, key.topicId);
@@ -657,7 +693,7 @@ public final class LiveTerm {
         rooms.put(key, room);
         roomsOfTopic.computeIfAbsent(key.topicId, id -> new LinkedHashSet<>()).add(room);
         boolean latest = progress.isEmpty() && policies.startsAtTheEnd(key.group);
-        // Off the loop: after a restart, each queue's end is looked up in the store.
+        // Use a worker, because after a restart the end of each queue is read from the store.
         workers.execute(() -> {
             List<Found> found = look(topic, progress, latest);
             loop.execute(() -> open(room, found, latest));
@@ -665,7 +701,7 @@ public final class LiveTerm {
         return room;
     }
 
-    /** If it is lost, it is said again. */
+    /** Proposes a filter update. {@link AbsentFilters} repeats it if it is lost. */
     private void propose(KeepFilters command, Runnable done) {
         proposals.propose(command, outcome -> {
             if (outcome.isDone()) {
@@ -674,7 +710,7 @@ public final class LiveTerm {
         });
     }
 
-    /** Dead letters stay where they are, however many attempts fail. */
+    /** Applies the group's attempt limit. Messages in a dead-letter queue have no limit. */
     private final class Ends implements HeldMessages.LastAttempts {
 
         private final String group;
@@ -703,13 +739,13 @@ public final class LiveTerm {
         List<Found> found = new ArrayList<>();
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
             long end = queueMessages.maxOffset(topic.topicId(), queueId);
-            // A topic that keeps what is unread keeps it for those that have begun to read. And a group that begins
-            // with what comes next
-            // has begun, though nothing is there: else the next leader would let it begin later.
+            // Open an empty queue too in two cases. A topic that retains unread messages does so only for groups with
+            // an offset. And a group that starts at the latest message needs an offset, or the next leader would start
+            // it later.
             if (end > 0 || latest || progress.containsKey(queueId) || topic.whenFull() == WhenFull.REFUSE) {
                 long start = latest ? end : queueMessages.minOffset(topic.topicId(), queueId);
                 QueueProgress known = progress.getOrDefault(queueId, new QueueProgress());
-                // Consumers that pulled have come so far.
+                // Start no earlier than the offset that pull consumers have committed.
                 found.add(new Found(
                         queueId, known, end, Math.max(start, known.pullOffset().orElse(0))));
             }
@@ -730,7 +766,8 @@ public final class LiveTerm {
     }
 
     /**
-     * The next leader must know where the group began before a consumer has an answer, or it would let it begin later.
+     * Opens the subscription once its start offsets are committed. Otherwise the next leader could start the group
+     * later.
      */
     private void openOnceStored(Room room) {
         proposer.answer(outcome -> {
@@ -738,7 +775,7 @@ public final class LiveTerm {
                 opened(room);
             } else if (outcome.isLater()) {
                 openOnceStored(room);
-            } // Else the room closes with the term.
+            } // Otherwise the term ends, which closes the subscription.
         });
     }
 

@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * What a filter wants of a queue, as far as it was looked through: every offset below {@link #end} is decided. What is
- * acknowledged is forgotten, and of absent filters what was judged. On the loop.
+ * The offsets in one queue that match a filter, up to the scanned {@link #end}. Acknowledged offsets are dropped, and
+ * so are the evaluated offsets of an absent filter. Used on the event loop only.
  */
 final class Lookahead {
 
     final Filter filter;
 
-    /** A look is under way. */
+    /** Whether a scan is in progress. */
     boolean looking;
 
     private final Share memory;
@@ -23,7 +23,7 @@ final class Lookahead {
     private boolean dropped;
     private long begin;
     private long end;
-    /** Wanted offsets below were handed out once: from then on their leases say what becomes of them. */
+    /** The offset below which all matches were delivered at least once. Their leases track them from then on. */
     private long cursor;
 
     Lookahead(Filter filter, long begin, Share memory) {
@@ -46,7 +46,7 @@ final class Lookahead {
         return filter.isAll() || wanted.contains(offset);
     }
 
-    /** The lowest wanted offset that was not handed out yet by this filter's clients. */
+    /** Returns the lowest matching offset that has not been delivered to a client with this filter. */
     OptionalLong next() {
         return wanted.next(cursor);
     }
@@ -55,14 +55,14 @@ final class Lookahead {
         cursor = offset + 1;
     }
 
-    /** The lowest wanted offset from here on, or the limit. */
+    /** Returns the lowest matching offset at or after {@code from}, or the limit if there is none. */
     long nextWanted(long from, long limit) {
         return from < begin || filter.isAll()
                 ? Math.min(from, limit)
                 : Math.min(wanted.next(from).orElse(limit), limit);
     }
 
-    /** The highest wanted offset below the limit that was never handed out. By halves: there may be millions. */
+    /** Returns the highest undelivered match below the limit. Uses binary search, because there may be millions. */
     OptionalLong newestUntouched(QueueProgress progress, long limit) {
         OptionalLong newest = OptionalLong.empty();
         long low = Math.max(cursor, progress.next());
@@ -92,11 +92,11 @@ final class Lookahead {
         }
     }
 
-    /** What it wanted and what is acknowledged needs no memory, however long another message blocks the queue. */
+    /** Drops the acknowledged matches, so that they take no memory while an earlier message blocks the queue. */
     void forgetDone(QueueProgress progress) {
         forgetBelow(progress.base());
         if (!filter.isAll()) {
-            // Nothing of what is acknowledged must be looked at.
+            // Acknowledged messages need no scan.
             end = progress.nextUnacked(end);
         }
         long first = lowest();
@@ -110,12 +110,12 @@ final class Lookahead {
         }
     }
 
-    /** From there on it needs memory. */
+    /** Returns the lowest offset that takes memory. */
     long lowest() {
         return wanted.next(begin).orElse(end);
     }
 
-    /** What is below was judged, or is done with. */
+    /** Drops the matches below the offset, which are evaluated or acknowledged. */
     void forgetBelow(long offset) {
         if (offset <= begin) {
             return;
@@ -127,7 +127,7 @@ final class Lookahead {
         count();
     }
 
-    /** No client has the filter any more; a look may be under way all the same. */
+    /** Releases the matches of a filter that no client uses any more. A scan may still be in progress. */
     void drop() {
         dropped = true;
         wanted.removeBelow(Long.MAX_VALUE);

@@ -19,49 +19,51 @@ import java.util.TreeSet;
 import java.util.function.LongPredicate;
 
 /**
- * The message groups of one queue whose messages come in order. While a consumer has a message of a group, or one waits
- * for its next attempt, the rest of the group waits; then its lowest ones go. On the loop.
+ * Enforces the delivery order within the message groups of one queue. A message group is blocked while one of its
+ * messages is leased or in a retry delay. Once it is free, its lowest offsets are delivered next. Runs on the event
+ * loop.
  *
- * <p>The queue is looked through once, up to {@link #end}, as far as is needed to find groups that are free. Of each
- * group only the next few waiting messages are kept. The others are counted, and looked up again once those few are
- * given out: so a group that is held up costs the same however many messages it has, and the others go on. For each
- * group, and each offset of it below the end that waits:
- *
+ * <p>The queue is scanned once, up to {@link #end}, and only as far as needed to find free groups. Each group keeps a
+ * small window of its next pending offsets. The others are counted, and scanned again when the window is used up. A
+ * blocked group thus takes constant memory and does not delay other groups. For each pending offset of a group below
+ * the end:
  * <pre>
- * offset &lt; more:   it is in the window
- * offset >= more:  it is counted in later; later can be too high, never too low
+ * offset &lt; more:   the offset is in the window
+ * offset >= more:  the offset is counted in later; later can be too high, never too low
  * </pre>
  */
 final class MessageGroups {
 
-    /** Messages that a group keeps at first. */
+    /** The initial number of offsets in a group's window. */
     static final int WINDOW = 32;
 
-    /** The same once it has used those up, if there is memory: as many as fit into one answer. */
+    /** The size of a refilled window if memory allows: as many messages as fit in one response. */
     static final int WINDOW_MAX = 1024;
 
-    /** Free groups that are known: then there is no need to look further. */
+    /** The number of free groups at which scanning pauses. */
     private static final int FREE_ENOUGH = 1024;
 
-    /** Groups that a queue can always know, whatever others take of the memory. */
+    /** The number of groups that a queue can always track, even if the shared memory is exhausted. */
     static final int KNOWN_ALWAYS = 64;
 
-    /** As many as one look finds. */
+    /** Maximum number of messages in one scan. */
     private static final int LOOK_MESSAGES = 4096;
 
-    /** Of heap, beside the window. */
+    /** The heap used per group, excluding its window. */
     private static final int GROUP_BYTES = 144;
 
     private static final int OUT_BYTES = 64;
     private static final long[] NONE = {};
 
-    /** Where to look which message groups there are. */
+    /** The range of offsets to scan for message groups. */
     record Range(long from, long limit) {}
 
-    /** Messages with one hash, or a single one without a group. */
+    /** The pending messages with one message group hash, or a single message without a message group. */
     final class Group {
         private final int hash;
-        /** Ascending: those from head to tail - 1 wait, but for some that are over. */
+        /**
+         * The pending offsets in ascending order, at the indexes from head to tail - 1. Some may no longer be pending.
+         */
         private long[] window = NONE;
 
         private int head;
@@ -80,7 +82,7 @@ final class MessageGroups {
             return tail - head;
         }
 
-        /** The lowest that wait, at most so many. */
+        /** Returns up to {@code max} of the lowest pending offsets. */
         List<Long> next(int max) {
             List<Long> next = new ArrayList<>();
             for (int i = head; i < tail && next.size() < max; i++) {
@@ -144,20 +146,20 @@ final class MessageGroups {
     private final LongPredicate acked;
     private final Share memory;
     private final Map<Integer, Group> byHash = new HashMap<>();
-    /** Messages that a consumer has, or that wait for their next attempt. */
+    /** The messages that are leased or in a retry delay, and thus block their groups. */
     private final NavigableMap<Long, Group> out = new TreeMap<>();
-    /** The same, of which the group must be looked up first: until then it is not known which groups are free. */
+    /** The blocking messages whose group is not known yet. No group counts as free until they are scanned. */
     private final NavigableSet<Long> unknown = new TreeSet<>();
 
     private final Deque<Group> free = new ArrayDeque<>();
-    /** Groups that have used up their window, and have more. */
+    /** The groups whose window is empty although they have more pending messages. */
     private final Set<Group> drained = new LinkedHashSet<>();
 
     private int known;
     private long end;
     private Optional<Range> look = Optional.empty();
     private boolean lookedBack;
-    /** The look that is under way was begun before all was forgotten. */
+    /** Whether the scan in progress began before {@link #beginAgain}, so that its result must be ignored. */
     private boolean lookIsOld;
 
     private long windowBytes;
@@ -168,41 +170,41 @@ final class MessageGroups {
         this.memory = memory;
     }
 
-    /** Everything below was looked at once. */
+    /** Returns the offset below which every message was scanned at least once. */
     long end() {
         return end;
     }
 
-    /** It does not wait any more. */
+    /** Returns whether the message is no longer pending, because it is acknowledged, set aside or leased. */
     private boolean isOver(long offset) {
         return acked.test(offset) || out.containsKey(offset);
     }
 
-    // ---- looking ----
+    // ---- scanning ----
 
-    /** It would be good to know more of the queue, up to the limit. */
+    /** Returns whether a scan below the limit is needed. */
     boolean wantsLook(long limit) {
         return look.isEmpty()
                 && (!unknown.isEmpty() || !drained.isEmpty() || (end < limit && free.size() < FREE_ENOUGH));
     }
 
-    /** All that was not looked at below the offset is acknowledged, perhaps millions. */
+    /** Skips the scan up to the offset. The messages in between, possibly millions, must be acknowledged. */
     void passOver(long offset) {
         if (look.isEmpty()) {
             end = Math.max(end, offset);
         }
     }
 
-    /** There is memory for more groups. */
+    /** Returns whether there is memory for more groups. */
     boolean hasRoom() {
         return known < KNOWN_ALWAYS || !memory.isFull();
     }
 
     /**
-     * Begins a look; {@link #seen} ends it.
+     * Starts a scan if one is needed, and returns its range. {@link #seen} completes the scan.
      *
-     * @param base everything below it is finished
-     * @param further although enough groups are free: a consumer wants none of them
+     * @param base the offset below which all messages are acknowledged
+     * @param further whether to scan although enough groups are free, because a consumer accepts none of them
      */
     Optional<Range> look(long base, long limit, boolean further) {
         if (look.isPresent()) {
@@ -227,10 +229,10 @@ final class MessageGroups {
     }
 
     /**
-     * What the look found.
+     * Applies the result of a scan.
      *
-     * @param first offset of the first hash; what is before it is done with
-     * @param hashes of message groups, in order, 0 without one
+     * @param first the offset of the first hash; the messages before it are finished
+     * @param hashes the message group hashes of consecutive messages; 0 for a message without a group
      */
     void seen(long first, List<Integer> hashes) {
         long from = look.orElseThrow().from;
@@ -272,7 +274,7 @@ final class MessageGroups {
         }
     }
 
-    /** Some messages wait again that were over: what is known is found again. */
+    /** Discards the groups and scans again from the base, because messages that were set aside are pending again. */
     void beginAgain(long base) {
         unknown.addAll(out.keySet());
         out.clear();
@@ -317,7 +319,10 @@ final class MessageGroups {
         group.later++;
     }
 
-    /** @param from where the look began: what a group has between its window and there would be left out */
+    /**
+     * @param from the start of the scan. A group whose window ends before it is skipped, since messages in between
+     *     would be missed.
+     */
     private void foundAgain(int hash, long offset, long from, int windowMax) {
         Group group = byHash.get(hash);
         if (group != null
@@ -331,9 +336,9 @@ final class MessageGroups {
         }
     }
 
-    // ---- giving out ----
+    // ---- delivery ----
 
-    /** Else the queue waits until it is known of which message groups consumers have messages. */
+    /** Returns whether the groups of all blocking messages are known. Nothing may be delivered until they are. */
     boolean knowsWhatIsOut() {
         return unknown.isEmpty();
     }
@@ -352,7 +357,7 @@ final class MessageGroups {
         return false;
     }
 
-    /** The next group of which no consumer has a message; the caller takes something, or puts it back. */
+    /** Removes and returns the next free group. The caller must take a message from it or put it back. */
     Optional<Group> pollFree() {
         if (!hasFree()) {
             return Optional.empty();
@@ -362,7 +367,9 @@ final class MessageGroups {
         return Optional.of(next);
     }
 
-    /** Of the free groups that begin with such a message, the one with the newest comes next: returns its offset. */
+    /**
+     * Moves the free group with the newest first message that passes the test to the front, and returns that offset.
+     */
     OptionalLong newestFirst(LongPredicate such) {
         Optional<Group> newest = free.stream()
                 .filter(group -> isFree(group) && such.test(group.window[group.head]))
@@ -376,7 +383,7 @@ final class MessageGroups {
         return OptionalLong.of(group.window[group.head]);
     }
 
-    /** What was taken out and not used is there again. */
+    /** Returns unused groups from {@link #pollFree} to the free list. */
     void putBack(List<Group> groups) {
         groups.forEach(this::list);
     }
@@ -392,7 +399,7 @@ final class MessageGroups {
         }
     }
 
-    /** A consumer gets the message, which {@link Group#next} named. */
+    /** Records the delivery of a message that {@link Group#next} returned. */
     void take(Group group, long offset) {
         group.remove(offset);
         give(group, offset);
@@ -405,7 +412,7 @@ final class MessageGroups {
         memory.take(OUT_BYTES);
     }
 
-    /** The lowest other message of the group that a consumer has, or that waits for its next attempt. */
+    /** Returns the lowest other offset that blocks the message group. */
     OptionalLong heldBeside(long offset, int hash) {
         Group group = byHash.get(hash);
         return group == null || group.out == 0
@@ -417,14 +424,14 @@ final class MessageGroups {
                         .findFirst();
     }
 
-    /** A consumer has the message, or it must not be delivered now. */
+    /** Records that a message is leased or in a retry delay, and thus blocks its group. */
     void given(long offset) {
         if (!out.containsKey(offset) && unknown.add(offset)) {
             memory.take(OUT_BYTES);
         }
     }
 
-    /** It can be delivered again, with all of its group that no consumer has. */
+    /** Records that a message can be redelivered and no longer blocks its group. */
     void back(long offset) {
         Group group = out.remove(offset);
         if (group != null) {
@@ -437,14 +444,12 @@ final class MessageGroups {
             }
             settle(group);
         } else if (unknown.remove(offset)) {
-            // If it was found before, its group knows it yet.
+            // If an earlier scan found the message, its group still has it as pending.
             memory.giveBack(OUT_BYTES);
         }
     }
 
-    /**
-     * From first to limit - 1: they are not delivered any more. Those that waited are left out when their turn comes.
-     */
+    /** Records that the messages from {@code first} to {@code limit - 1} are finished. Windows drop them lazily. */
     void done(long first, long limit) {
         NavigableMap<Long, Group> over = out.subMap(first, true, limit, false);
         NavigableSet<Long> unknownOver = unknown.subSet(first, true, limit, false);
@@ -460,7 +465,7 @@ final class MessageGroups {
         }
     }
 
-    /** After a change of the group: lists it if it is free, and forgets it if it has nothing. */
+    /** Reclassifies a group after a change: as free, as drained, or as empty and thus removed. */
     private void settle(Group group) {
         group.forgetWhatIsOver();
         if (group.size() > 0) {

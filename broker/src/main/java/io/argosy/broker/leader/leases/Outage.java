@@ -11,39 +11,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether everything fails that one group gets of one topic. Then the group waits: it gets one message now and then, a
- * trial, and what fails counts as no attempt. The first success ends that. Nothing of it is stored (docs/adr/0025). On
- * the loop, but for {@link #told}.
+ * Backs off a subscription in which all messages fail (docs/adr/0025). Runs on the event loop, except for
+ * {@link #told}. The state is not replicated.
+ *
+ * <p>The backoff starts once {@link #MESSAGES_MIN} messages have failed and none has succeeded for
+ * {@link #FAILING_MILLIS}. The group then receives only an occasional trial message, and failures do not count as
+ * attempts. The backoff ends with the first acknowledgement, or when an operator disables it.
  */
 public final class Outage {
 
     private static final Logger log = LoggerFactory.getLogger(Outage.class);
 
-    /** Different ones: a few bad messages never stop a group. */
+    /** The number of distinct messages that must fail, so that a few poison messages never stop a group. */
     private static final int MESSAGES_MIN = 5;
 
-    /** Since the first of them failed. */
+    /** The time from the first failure until the backoff can start. */
     private static final long FAILING_MILLIS = 30_000;
 
-    /** From one trial to the next. */
+    /** The interval between trials. */
     public static final long TRIAL_MILLIS = 10_000;
 
-    /** So long a trial is kept for a consumer that has had none in this round. */
+    /** How long a trial is reserved for a consumer that has had none in this round. */
     private static final long KEPT_MILLIS = 1_000;
 
     private static final int ROUND_MAX = 256;
 
     /**
-     * A group that holds all it may tries a new message whenever it has failed for longer by one such part. Each costs
-     * memory: so they are less than 700 in three days, and 1,200 in a year.
+     * A group at its in-flight limit gets an undelivered message as a trial each time the failure has lasted longer by
+     * 1/100. Each such trial takes memory; this limits them to under 700 in three days and 1,200 in a year.
      */
     private static final int NEW_TRIAL_PARTS = 100;
 
     /**
-     * The group waits.
+     * An active backoff.
      *
-     * @param sinceMillis when the first message failed, since 1970
-     * @param refused the last one was; else it was not acknowledged in time
+     * @param sinceMillis the time of the first failure, in epoch milliseconds
+     * @param refused whether the last failure was a negative acknowledgement, as opposed to a timeout
      */
     public record Waiting(long sinceMillis, boolean refused) {}
 
@@ -55,10 +58,10 @@ public final class Outage {
     private final LongSupplier steadyMillis;
     private final InstantSource clock;
 
-    /** Since the last success, until there are enough. */
+    /** The messages that have failed since the last success, up to {@link #MESSAGES_MIN}. */
     private final Set<Message> failed = new HashSet<>();
 
-    /** Consumers that have had a trial: one that is broken must not get them all. */
+    /** The consumers that have had a trial in this round. One broken consumer must not get all trials. */
     private final Set<String> round = new HashSet<>();
 
     private boolean anotherAsks;
@@ -68,7 +71,7 @@ public final class Outage {
     private boolean refused;
     private volatile Optional<Waiting> waiting = Optional.empty();
 
-    /** @param mayWait what the group's settings say now */
+    /** @param mayWait whether the group's current settings allow a backoff */
     Outage(String group, String topic, BooleanSupplier mayWait, LongSupplier steadyMillis, InstantSource clock) {
         this.group = group;
         this.topic = topic;
@@ -77,7 +80,7 @@ public final class Outage {
         this.clock = clock;
     }
 
-    /** An attempt has ended in a way that counts, unless the group waits. */
+    /** Records a failed attempt that would count outside a backoff. */
     void failed(int queueId, long offset, End end) {
         if (failed.isEmpty()) {
             firstMillis = steadyMillis.getAsLong();
@@ -89,7 +92,7 @@ public final class Outage {
         waiting = waiting.map(before -> new Waiting(before.sinceMillis, refused));
     }
 
-    /** A consumer has acknowledged a message. */
+    /** Records an acknowledgement, which ends the backoff. */
     void succeeded() {
         if (!failed.isEmpty()) {
             failed.clear();
@@ -97,7 +100,7 @@ public final class Outage {
         }
     }
 
-    /** Looks whether it begins or ends by now. */
+    /** Starts or ends the backoff if that is due, and returns whether it is active. */
     public boolean waits() {
         if (failed.size() < MESSAGES_MIN) {
             return false;
@@ -130,27 +133,27 @@ public final class Outage {
         }
     }
 
-    /** As it was when {@link #waits} looked last. Any thread. */
+    /** Returns the backoff as of the last call of {@link #waits}. Thread-safe. */
     public Optional<Waiting> told() {
         return waiting;
     }
 
-    /** The consumer asks while the group waits: whether it can have a trial now. */
+    /** Returns whether a consumer that polls during the backoff can have a trial now. */
     boolean mayTry(String clientId) {
         boolean hadOne = round.contains(clientId);
         anotherAsks |= !hadOne;
         return steadyMillis.getAsLong() >= nextTrialMillis + (hadOne && anotherAsks ? KEPT_MILLIS : 0);
     }
 
-    /** Whether the trial can be a message that was never out, however many the group holds. */
+    /** Returns whether the trial may be an undelivered message, even beyond the group's in-flight limit. */
     boolean mayHoldOneMore() {
         return steadyMillis.getAsLong() >= nextNewMillis;
     }
 
     /**
-     * The consumer gets a trial.
+     * Records that a consumer gets a trial.
      *
-     * @param isNew the message was never out
+     * @param isNew whether the message is delivered for the first time
      */
     void tries(String clientId, boolean isNew) {
         if (isNew) {
@@ -170,7 +173,7 @@ public final class Outage {
         nextTrialMillis = Math.min(nextTrialMillis, steadyMillis.getAsLong() - KEPT_MILLIS);
     }
 
-    /** Not above 0 if the next trial is due. */
+    /** Returns the time until the next trial; zero or negative if it is due. */
     long untilTrialMillis() {
         return nextTrialMillis - steadyMillis.getAsLong();
     }

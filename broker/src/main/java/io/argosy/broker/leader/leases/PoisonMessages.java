@@ -7,15 +7,21 @@ import java.util.Set;
 import java.util.function.LongPredicate;
 
 /**
- * Messages of one queue whose attempts ended twice without that they counted: they may end their consumers. A consumer
- * tries one of them at a time, so that it is known which one is to blame. On the loop.
+ * Tracks the suspected poison messages of one queue: those with two uncounted failed attempts, which may be crashing
+ * their consumers. A consumer gets one suspect at a time, so that a crash identifies the cause. Runs on the event loop.
  */
 final class PoisonMessages {
 
-    /** Once may be chance, and what a consumer had comes again at once, and together. */
+    /**
+     * The number of uncounted failures that make a message a suspect. After a single failure, which may be chance, a
+     * consumer's messages are redelivered immediately and together.
+     */
     private static final int EXCUSED_MIN = 2;
 
-    /** One that has failed before is likely to do so again, and others wait for the answer. */
+    /**
+     * Ranks suspects by their counted attempts. A message that has failed before is the likeliest cause, and the others
+     * wait for its result.
+     */
     private static final Comparator<Delivery> LIKELY = Comparator.comparingInt(
                     (Delivery delivery) -> delivery.lease.attempt())
             .thenComparing(delivery -> -delivery.offset);
@@ -37,14 +43,14 @@ final class PoisonMessages {
         }
     }
 
-    /** It is done with. */
+    /** Removes a message that the group has finished with. */
     void forget(Delivery delivery) {
         if (isSuspect(delivery)) {
             suspects.remove(delivery);
         }
     }
 
-    /** The only suspect that the consumer can get now. */
+    /** Returns the only suspect that the consumer can get now. */
     Optional<Delivery> next(String clientId, LongPredicate wanted) {
         if (suspects.isEmpty() || consumers.tries(clientId)) {
             return Optional.empty();
@@ -54,7 +60,11 @@ final class PoisonMessages {
                 .max(LIKELY);
     }
 
-    /** @param chosen as {@link #next} says */
+    /**
+     * Returns whether the consumer may get the message, and starts a trial if it is a suspect.
+     *
+     * @param chosen the suspect that {@link #next} returned
+     */
     boolean mayTry(Delivery delivery, String clientId, Optional<Delivery> chosen) {
         if (!isSuspect(delivery)) {
             return true;

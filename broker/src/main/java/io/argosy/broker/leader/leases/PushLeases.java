@@ -93,9 +93,9 @@ public final class PushLeases {
     }
 
     /**
-     * Shortens the unconfirmed leases of a client, if a connection of it has ended since its last poll.
+     * Shortens the unconfirmed leases of a client, if one of its connections has ended since its last poll.
      *
-     * @return whether that is so and the client holds a message
+     * @return whether the client has such an ended connection and holds a message
      */
     boolean shortenIfDisconnected(String clientId, long nowMillis) {
         Optional<Duration> ago = consumers.disconnectedFor(clientId);

@@ -8,31 +8,31 @@ import io.argosy.broker.state.queue.StoredMessage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** The messages of the queues, as applied here. Callable from any thread; may look into the store. */
+/** Reads the applied messages of queues on this replica. Thread-safe; methods may block on the store. */
 public interface QueueMessages extends QueueEnds {
 
-    /** First offset stored at or after the time; {@link #maxOffset} if there is none. */
+    /** Returns the first offset stored at or after the time, or {@link #maxOffset} if there is none. */
     long offsetAt(int topicId, int queueId, long timestampMillis);
 
     /**
-     * Messages from the offset on (from {@link #minOffset} if that is higher), at least one if there is one, until
-     * number or bytes reach their bound.
+     * Reads messages from the offset, or from {@link #minOffset} if that is higher, until the count or byte limit is
+     * reached. Returns at least one message if any exists.
      */
     CompletableFuture<List<StoredMessage>> read(int topicId, int queueId, long offset, int messagesMax, long bytesMax);
 
-    /** Sees the offset of a message and the hash of its tag, 0 without one. */
+    /** Receives the offset of a message and the hash of its tag or message group, which is 0 if it has none. */
     interface TagVisitor {
         void visit(long offset, int tagHash);
     }
 
     /**
-     * Visits messages from the offset on, in order, at most so many, without reading them.
+     * Visits the tag hashes of up to {@code messagesMax} messages from the offset, in order, using only the index.
      *
-     * @return the offset after the last one; the given offset if there is none
+     * @return the offset after the last visited message, or the given offset if there is none
      */
     long tags(int topicId, int queueId, long offset, int messagesMax, TagVisitor visitor);
 
-    /** As {@link #tags}, with the hashes of message groups. */
+    /** Visits the message group hashes in the same way as {@link #tags}. */
     long groups(int topicId, int queueId, long offset, int messagesMax, TagVisitor visitor);
 
     static QueueMessages of(QueueIndex index, QueueReader reader) {

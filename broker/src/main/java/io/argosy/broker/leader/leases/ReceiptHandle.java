@@ -9,26 +9,24 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * What a consumer acknowledges with: names one hand-out of one message, so that any leader can judge it without having
- * made it (D20). Opaque to clients: URL-safe base64, without padding, of
- *
+ * The token with which a consumer acknowledges a message. It identifies one delivery, so that any leader can validate
+ * it, including one that did not issue it (D20). It is opaque to clients, and encoded as unpadded URL-safe base64 of:
  * <pre>
  * field            offset  sizeBytes  meaning
  * version               0          1  1
  * flags                 1          1  bit 0: auto renew
- * group                 2          8  hash of the group's name
+ * group                 2          8  hash of the consumer group's name
  * topicId              10          4
  * queueId              14          4
  * offset               18          8
  * attempt              26          4
- * nonce                30          8  term of the leader that handed out (upper half), running number
- * brokerGroup          38   20 bits   hash of the name of the broker group that handed out; 0 from older brokers
- * visibleAtMillis          44 bits   when the lease ends, if nothing changes it
+ * nonce                30          8  term of the issuing leader (upper half), sequence number
+ * brokerGroup          38   20 bits   hash of the issuing broker group's name; 0 from older brokers
+ * visibleAtMillis          44 bits   when the lease expires, unless it is changed
  * crc                  46          4  CRC-32C of bytes 0 to 45
  * </pre>
  *
- * <p>Older brokers take the time and the broker group for one number. A handle is good with them, too: for them it ends
- * later.
+ * <p>Older brokers read the broker group and the time as one number. They accept the handle, with a later expiry.
  */
 public record ReceiptHandle(
         long groupHash,
@@ -43,7 +41,7 @@ public record ReceiptHandle(
     private static final byte VERSION = 1;
     private static final int SIZE_BYTES = 50;
     private static final int CHECKED_BYTES = SIZE_BYTES - 4;
-    /** Encoded handles are always this long; anything else is not looked at. */
+    /** The length of every encoded handle. Text of another length is rejected without decoding. */
     private static final int TEXT_LENGTH = (SIZE_BYTES * 8 + 5) / 6;
 
     private static final int TIME_BITS = 44;
@@ -60,7 +58,7 @@ public record ReceiptHandle(
                 lease.autoRenew());
     }
 
-    /** @param brokerGroup which hands out, as {@link HandleOrigin#mark} says */
+    /** @param brokerGroup the issuing broker group, as returned by {@link HandleOrigin#mark} */
     public String encode(int brokerGroup) {
         ByteBuffer bytes = ByteBuffer.allocate(SIZE_BYTES)
                 .put(VERSION)
@@ -77,8 +75,8 @@ public record ReceiptHandle(
     }
 
     /**
-     * Empty if the text is not a handle that a broker of this group wrote: the same topic, queue and offset are another
-     * message elsewhere.
+     * Decodes a handle. Returns empty if it is malformed or from another broker group, where the same topic, queue and
+     * offset identify a different message.
      */
     public static Optional<ReceiptHandle> decode(String text, int brokerGroup) {
         if (text.length() != TEXT_LENGTH) {

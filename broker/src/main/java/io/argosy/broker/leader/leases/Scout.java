@@ -12,8 +12,9 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks ahead in queues for filters, on the workers. For tags it goes by the hashes in the index, and reads only
- * messages that are probably wanted; for conditions it reads them all. One look is bounded, and says how far it came.
+ * Scans queues for messages that match a filter, on the worker threads. For a tag filter it uses the hashes in the
+ * index and reads only likely matches; for an SQL filter it reads every message. Each scan is bounded and reports where
+ * it stopped.
  */
 public final class Scout {
 
@@ -24,10 +25,10 @@ public final class Scout {
     private static final long LOOK_BYTES_MAX = 8 << 20;
 
     /**
-     * What was found.
+     * The result of a scan.
      *
-     * @param end everything below is decided
-     * @param wanted in order
+     * @param end the offset below which all messages were evaluated
+     * @param wanted the matching messages, in offset order
      */
     public record Sight(long end, List<StoredMessage> wanted) {}
 
@@ -42,10 +43,10 @@ public final class Scout {
     }
 
     /**
-     * Looks from the offset on, at most up to the limit, until there is enough. Call it on a worker.
+     * Scans from the offset up to the limit, or until enough messages match. Must be called on a worker.
      *
-     * @param enough messages after which it ends
-     * @param bytesMax the same for their bytes
+     * @param enough the number of matches after which the scan stops
+     * @param bytesMax the total size of matches after which the scan stops
      */
     public CompletableFuture<Sight> look(
             int topicId, int queueId, Filter filter, long from, long limit, int enough, long bytesMax) {
@@ -57,14 +58,14 @@ public final class Scout {
     }
 
     /**
-     * Of which message groups the next messages are, without reading them.
+     * The message group hashes of consecutive messages.
      *
-     * @param minOffset of the queue
-     * @param first offset of the first hash
+     * @param minOffset the queue's oldest retained offset
+     * @param first the offset of the first hash
      */
     record GroupSight(long minOffset, long first, List<Integer> hashes) {}
 
-    /** Call it on a worker. */
+    /** Reads message group hashes from the index. Must be called on a worker. */
     GroupSight groups(int topicId, int queueId, long from, long limit) {
         long first = Math.max(from, queueMessages.minOffset(topicId, queueId));
         List<Integer> hashes = new ArrayList<>();
@@ -74,7 +75,7 @@ public final class Scout {
                 first,
                 (int) Math.min(Math.max(0, limit - first), INDEX_MESSAGES),
                 (offset, hash) -> hashes.add(hash));
-        // What was trimmed meanwhile is missing at the beginning.
+        // Messages that retention deleted in the meantime are missing at the start.
         return new GroupSight(queueMessages.minOffset(topicId, queueId), end - hashes.size(), hashes);
     }
 
@@ -91,7 +92,7 @@ public final class Scout {
         private final List<StoredMessage> wanted = new ArrayList<>();
         private final Deque<Range> candidates = new ArrayDeque<>();
         private long start;
-        /** Where the index was read to; the candidates lie below. */
+        /** The offset up to which the index was read. All candidates are below it. */
         private long at;
 
         private long readBytes;
@@ -106,7 +107,10 @@ public final class Scout {
             this.bytesMax = bytesMax;
         }
 
-        /** A loop, not a chain of futures: most reads are answered from memory at once. */
+        /**
+         * Continues the scan. This loops instead of chaining futures, because most reads complete immediately from
+         * memory.
+         */
         void goOn() {
             while (!sight.isDone()) {
                 while (candidates.isEmpty() && at < limit && at - start < LOOK_MESSAGES_MAX) {
@@ -139,7 +143,10 @@ public final class Scout {
             }
         }
 
-        /** Called by a future, which would keep an error to itself. */
+        /**
+         * Continues after an asynchronous read. It reports exceptions itself, because the calling future would swallow
+         * them.
+         */
         private void goOnWith(@Nullable List<StoredMessage> messages, @Nullable Throwable failure) {
             try {
                 take(messages, failure);
@@ -170,7 +177,7 @@ public final class Scout {
                             add(offset);
                         }
                     });
-            at = end > at ? end : limit; // Nothing is left: trimmed meanwhile.
+            at = end > at ? end : limit; // An empty result means that retention deleted the range.
         }
 
         private void add(long offset) {
@@ -192,14 +199,14 @@ public final class Scout {
             if (messages == null || messages.isEmpty()) {
                 end = Math.min(range.end, Math.max(end, queueMessages.minOffset(topicId, queueId)));
                 if (end == range.first) {
-                    // Damaged, and about to be repaired: a filter cannot decide about it now.
+                    // The message is corrupt and awaits repair, so the filter cannot be evaluated yet.
                     stop(range.first, failure);
                     return;
                 }
             } else {
                 for (StoredMessage message : messages) {
                     if (message.offset() >= range.end) {
-                        end = range.end; // Trimmed meanwhile.
+                        end = range.end; // Retention deleted the range in the meantime.
                         break;
                     }
                     readBytes += message.bytes().remaining();

@@ -11,20 +11,20 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The filters of one group in one topic, and what they want of its queues. As long as every client wants everything,
- * nothing here costs anything.
+ * Tracks the filters of one subscription and their matches in each queue. It costs nothing while all clients accept all
+ * messages. Runs on the event loop.
  *
- * <p>A message is passed over, as if it were acknowledged, once no filter that counts wants it. What some of them want
- * waits for those. A filter is present while clients have it, and counts for some time after that. What only absent
- * ones want holds up nothing. On the loop.
+ * <p>A filter is <i>present</i> while a client uses it, and <i>absent</i> for a retention period after that. A message
+ * that matches neither kind is skipped as if it were acknowledged. Any other message waits for a client with a matching
+ * filter. A message that only absent filters match blocks nothing.
  */
 final class Selection {
 
     /**
-     * Whose wishes count.
+     * The filters that apply to a subscription.
      *
-     * @param present of clients that live
-     * @param absent no client has them now
+     * @param present the filters of live clients
+     * @param absent the retained filters that no client currently uses
      */
     record Audience(Set<Filter> present, Set<Filter> absent) {
 
@@ -33,52 +33,56 @@ final class Selection {
             absent = inOrder(absent);
         }
 
-        /** Copies of {@link Set#copyOf} have another order in each process: what is done would be too. */
+        /**
+         * Copies a set and keeps its order. The order of {@link Set#copyOf} varies by process, which would be
+         * nondeterministic.
+         */
         private static Set<Filter> inOrder(Set<Filter> filters) {
             return filters.isEmpty() ? Set.of() : Collections.unmodifiableSet(new LinkedHashSet<>(filters));
         }
     }
 
-    /** What a selection cannot know or do by itself. */
+    /** Supplies the group's filters, runs scans and reports skipped messages. */
     interface Outside {
 
         /**
-         * The filters of all clients of the group that read the topic; empty while one of them may want something else.
+         * Returns the filters of all the group's clients that read the topic; empty while those of some client are
+         * unknown.
          *
-         * @param asked filters that clients asked with
+         * @param asked the filters from the clients' latest receive requests
          */
         Optional<Audience> audience(Collection<Filter> asked);
 
-        /** A client asks for everything. */
+        /** Records that a client receives without a filter. */
         void askedForAll();
 
-        /** Looks from the end of what is decided up to the limit, and tells {@link Subscription#looked}. */
+        /** Scans from the end of the known matches up to the limit, and reports to {@link Subscription#looked}. */
         void look(int queueId, Lookahead ahead, long limit);
 
-        /** Looks which message groups they are of, and tells {@link Subscription#groupsSeen}. */
+        /** Scans the message groups of a range, and reports to {@link Subscription#groupsSeen}. */
         void lookAtGroups(int queueId, long from, long limit);
 
-        /** A message was handed out once, came back, and no client wants it any more. */
+        /** Reports that a message is skipped instead of redelivered, because no filter matches it any more. */
         void dropped(int queueId, long offset);
 
-        /** There is no memory to keep what lies before the offset for absent consumers. */
+        /** Reports that messages below the offset are no longer kept for absent filters, for lack of memory. */
         void keptNoLonger(int queueId, long before);
     }
 
-    /** What is known of a queue; there is at least one present filter. */
+    /** The matches of all filters in one queue. At least one filter is present. */
     record Judges(List<Lookahead> present, List<Lookahead> absent) {
 
-        /** Below, it is known whether a present filter wants a message. */
+        /** Returns the offset up to which all present filters have been scanned. */
         long decidedByPresent() {
             return decided(present);
         }
 
-        /** The same for all filters that count. */
+        /** Returns the offset up to which all present and absent filters have been scanned. */
         long decided() {
             return Math.min(decided(present), decided(absent));
         }
 
-        /** Nothing is passed over, or aside. */
+        /** Returns whether a present filter accepts all messages, so that none is skipped or set aside. */
         boolean wantAll() {
             return present.stream().anyMatch(ahead -> ahead.filter.isAll());
         }
@@ -103,21 +107,21 @@ final class Selection {
         }
     }
 
-    /** So far above its first message that is left a filter always looks, whatever others take of the memory. */
+    /** How far a filter can always scan beyond its first remaining match, even if the shared memory is exhausted. */
     private static final int LOOKED_ALWAYS = 65_536;
 
     private final Outside outside;
     private final Share memory;
-    /** By client: the filter of its last receive. */
+    /** The filter of each client's latest receive request. */
     private final Map<String, Filter> asked = new HashMap<>();
 
     private final Map<Integer, Map<Filter, Lookahead>> lookaheads = new HashMap<>();
-    /** They forget what they have judged: a filter that comes back looks again. */
+    /** The matches of absent filters. They drop evaluated offsets, so a filter that returns must scan again. */
     private final Map<Integer, Map<Filter, Lookahead>> absent = new HashMap<>();
 
     private Audience judged = new Audience(Set.of(), Set.of());
     private int selective;
-    /** Counts the sets of filters that messages were judged by: a new one judges them again. */
+    /** Incremented whenever the set of filters changes, which causes all messages to be evaluated again. */
     private int generation = 1;
 
     Selection(Outside outside, Share memory) {
@@ -125,7 +129,7 @@ final class Selection {
         this.memory = memory;
     }
 
-    /** Whether any client asked for less than everything. */
+    /** Returns whether any client uses a filter. */
     boolean isSelective() {
         return selective > 0;
     }
@@ -136,7 +140,7 @@ final class Selection {
         if (filter.isAll()) {
             outside.askedForAll();
         } else {
-            // It is remembered from now on, whether there is a message to judge or not.
+            // Record the filter now, even if there is no message to evaluate.
             outside.audience(asked.values());
         }
     }
@@ -148,7 +152,7 @@ final class Selection {
         }
     }
 
-    /** What the filter wants of the queue, as far as that is known. */
+    /** Returns the filter's known matches in the queue. */
     Lookahead of(LiveQueue queue, Filter filter) {
         return of(lookaheads, queue, filter);
     }
@@ -165,9 +169,9 @@ final class Selection {
     }
 
     /**
-     * Looks further for what the filter wants.
+     * Starts the filter's next scan, if one is needed.
      *
-     * @return false if there is no memory to know more
+     * @return false if there is no memory for more matches
      */
     boolean lookOn(LiveQueue queue, Lookahead ahead, long limit) {
         if (ahead.looking || ahead.end() >= limit) {
@@ -183,8 +187,9 @@ final class Selection {
     }
 
     /**
-     * What all filters that count want of the queue, if that is known. Looks further for one that has fallen back. A
-     * present one of which clients have not yet had what is known can wait, unless it holds up message groups.
+     * Returns the matches of all filters in the queue, or empty if the filters are unknown. Starts scans for filters
+     * that lag behind. A present filter with undelivered matches is not scanned further, unless it could block message
+     * groups.
      */
     Optional<Judges> judges(LiveQueue queue, long limit) {
         Audience audience = outside.audience(asked.values())

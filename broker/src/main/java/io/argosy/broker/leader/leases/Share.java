@@ -3,8 +3,8 @@ package io.argosy.broker.leader.leases;
 import io.argosy.broker.leader.core.WorkingMemory;
 
 /**
- * What one {@link Subscription} has taken from an account of the working memory. All of it goes back when the
- * subscription ends. Calls that come later still change what it knows, and count no more. On the loop.
+ * The bytes that one {@link Subscription} has charged to an account of the working memory. Closing releases all of
+ * them, and later charges are ignored. Used on the event loop only.
  */
 final class Share {
 
@@ -18,7 +18,7 @@ final class Share {
         this.account = account;
     }
 
-    /** Moves the bytes, and all that are taken later, to the share of this user. */
+    /** Moves the current and all future charges to this user's share. */
     void chargeTo(String user) {
         WorkingMemory.Account next = whole.of(user);
         if (!closed) {
@@ -33,7 +33,7 @@ final class Share {
         return account.isFull();
     }
 
-    /** There is a check before: what is here must be counted. */
+    /** Charges bytes that are already in use, even beyond the limit. Callers check {@link #isFull} beforehand. */
     void take(long more) {
         if (!closed && more != 0) {
             bytes += more;

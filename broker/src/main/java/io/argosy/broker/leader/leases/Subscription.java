@@ -19,16 +19,16 @@ import java.util.function.IntToLongFunction;
 import java.util.function.LongPredicate;
 
 /**
- * One group in one topic: decides which consumer gets which message. What it has given out is held by
- * {@link HeldMessages}. Only the queues that have something cost anything. Not thread-safe; knows no thread and no
- * clock.
+ * Decides which consumer gets which message, for one consumer group in one topic. {@link HeldMessages} tracks the
+ * messages once they are delivered. Queues without messages cost no time. Not thread-safe; callers pass in the time.
  */
 public final class Subscription implements HeldMessages.Chooser {
 
     /**
-     * What a receive asks for.
+     * The parameters of a receive request, and of the leases to grant to it.
      *
-     * @param oneOfAGroup where messages come in order: the client may work on all that it gets at the same time
+     * @param oneOfAGroup whether to deliver at most one message per message group, because the client may process a
+     *     response's messages concurrently
      */
     public record Claim(
             int messagesMax,
@@ -45,16 +45,19 @@ public final class Subscription implements HeldMessages.Chooser {
         }
     }
 
-    /** Which of the messages that come again are handed out before new ones. */
+    /** Selects which messages are redelivered before new ones. */
     private enum Again {
         LOWEST,
-        /** A trial of a new one. */
+        /** Redelivers nothing, for a trial with a new message. */
         NONE,
-        /** The one after that of the last trial. */
+        /** Redelivers the message that follows the previous trial. */
         IN_TURN
     }
 
-    /** That many it can always hold, whatever others do: no group stands still because of them. */
+    /**
+     * The number of in-flight messages that a subscription can always have, so that other groups' memory use never
+     * stalls it.
+     */
     public static final int HELD_ALWAYS = 64;
 
     public final HeldMessages held;
@@ -66,7 +69,7 @@ public final class Subscription implements HeldMessages.Chooser {
     private final Selection selection;
     private final Selection.Outside outside;
     private final Deque<LiveQueue> ring = new ArrayDeque<>();
-    /** The last {@link #take} left something because there was no memory to know more of the backlog. */
+    /** Whether the last {@link #take} stopped early because there was no memory to track more of the backlog. */
     private boolean looksLessFar;
 
     /** The user of the most recent receive, whose share of the working memory is charged. */
@@ -94,15 +97,15 @@ public final class Subscription implements HeldMessages.Chooser {
         this.selection = new Selection(outside, filteredBytes);
     }
 
-    /** Messages of a message group come one after the other. */
+    /** Returns whether the messages of each message group are delivered sequentially. */
     public boolean isInOrder() {
         return inOrder;
     }
 
     /**
-     * Takes over what is applied; before anything else.
+     * Loads a queue's applied state. Must be called before any other use of the queue.
      *
-     * @param start where the group begins if it never read this queue
+     * @param start the offset at which the group starts if it has never read this queue
      */
     void open(int queueId, QueueProgress progress, long end, long start) {
         LiveQueue queue = held.open(queueId, progress, end);
@@ -110,7 +113,7 @@ public final class Subscription implements HeldMessages.Chooser {
         look(queue);
     }
 
-    /** The queue goes on to this offset. */
+    /** Records the new end offset of a queue. */
     void advanced(int queueId, long end, IntToLongFunction startOf) {
         LiveQueue queue = held.queue(queueId);
         if (end > queue.end) {
@@ -120,7 +123,7 @@ public final class Subscription implements HeldMessages.Chooser {
         }
     }
 
-    /** It can be handed out again, if any consumer wants it by now. */
+    /** Makes a message available for redelivery, or skips it if no filter matches it any more. */
     @Override
     public void comesAgain(Delivery delivery) {
         LiveQueue queue = delivery.queue;
@@ -135,7 +138,8 @@ public final class Subscription implements HeldMessages.Chooser {
     }
 
     /**
-     * There is no memory to know more of what follows skipped messages: the group waits no longer for their consumers.
+     * Ends the stale leases of skipped messages at the start of the queue while the memory for later acknowledgements
+     * is exhausted.
      */
     private void forgetSkipped(LiveQueue queue) {
         while (held.knowsNoMore()) {
@@ -152,17 +156,17 @@ public final class Subscription implements HeldMessages.Chooser {
         return !ring.isEmpty();
     }
 
-    /** True if consumers of the group have different filters. */
+    /** Returns whether any consumer of the group uses a filter. */
     boolean isSelective() {
         return selection.isSelective();
     }
 
-    /** It holds as many messages as it may: only those whose time is over can be handed out. */
+    /** Returns whether the in-flight limit is reached, so that only redeliveries are possible. */
     boolean isFull() {
         return room() <= 0;
     }
 
-    /** Why a group gets nothing new although there is something. */
+    /** The reason why a group receives no new messages although it has a backlog. */
     public enum Shortage {
         NONE("there is none"),
         HOLDS_ALL_IT_MAY("it has reached its limit of in-flight messages"),
@@ -170,14 +174,14 @@ public final class Subscription implements HeldMessages.Chooser {
                 "the leader's memory for the in-flight messages of all groups is exhausted, or the user's share of it"),
         MEMORY_FOR_BACKLOG("the leader has no memory left to track the messages that follow unacknowledged ones");
 
-        /** For operators. */
+        /** The explanation for the operators' log. */
         final String reason;
 
         Shortage(String reason) {
             this.reason = reason;
         }
 
-        /** That ends when others need less. */
+        /** Returns whether the shortage can end when other groups release memory. */
         public boolean isOfMemory() {
             return this == MEMORY_FOR_HELD || this == MEMORY_FOR_BACKLOG;
         }
@@ -193,29 +197,32 @@ public final class Subscription implements HeldMessages.Chooser {
         return looksLessFar ? Shortage.MEMORY_FOR_BACKLOG : Shortage.NONE;
     }
 
-    /** How many messages it may get that were never handed out: only those add to what is held. */
+    /** Returns how many new messages can be delivered. Redeliveries do not add to the in-flight count. */
     private int room() {
         return (held.isFull() ? Math.min(HELD_ALWAYS, config.leasesMax()) : config.leasesMax()) - held.count();
     }
 
-    /** All that it holds may be bad: without a trial beyond its limit it would never get to a good one. */
+    /**
+     * Allows a trial beyond the in-flight limit. If all in-flight messages are poison, the group could otherwise never
+     * recover.
+     */
     private int room(Again again) {
         return again == Again.NONE && outage.mayHoldOneMore() ? 1 : room();
     }
 
-    /** It is over: what was counted for it is free for others. */
+    /** Releases the subscription's memory. */
     void close() {
         held.close();
         filteredBytes.close();
     }
 
-    /** A client is gone: what it held becomes visible at the time, if it would not sooner. */
+    /** Removes a departed client's filter and push leases. Its messages become visible no later than the given time. */
     public void release(String clientId, long visibleAtMillis) {
         selection.gone(clientId);
         held.release(clientId, visibleAtMillis);
     }
 
-    /** Hands out what there is, at most the claim's number; queues take turns. */
+    /** Leases available messages up to the claim's limit, from the queues in round-robin order. */
     public HandOut take(Claim claim) {
         chargeTo(ClientKey.user(claim.clientId));
         selection.asks(claim.clientId, claim.filter);
@@ -240,8 +247,8 @@ public final class Subscription implements HeldMessages.Chooser {
     }
 
     /**
-     * A message that was never out comes first: else a few bad ones would be tried for ever, and the good ones after
-     * them never.
+     * Leases one trial message during a backoff. Undelivered messages come first, or a few poison messages would be
+     * retried forever.
      */
     private HandOut trial(Claim claim) {
         if (!outage.mayTry(claim.clientId)) {
@@ -279,9 +286,9 @@ public final class Subscription implements HeldMessages.Chooser {
     }
 
     /**
-     * One trial after the other would take days to cross a long run of bad messages. So a trial takes the newest of the
-     * queue; after one that failed, the next in line. Where messages come in order, this only chooses the message
-     * group.
+     * Selects the queue's newest message as the trial, because sequential trials would take days to get past a long run
+     * of poison messages. If that trial fails, the next one takes the next message in order. In an ordered topic, this
+     * only selects the message group.
      */
     private void tryNewest(LiveQueue queue, Claim claim, HandOut handOut) {
         Lookahead ahead = selection.of(queue, claim.filter);
@@ -324,7 +331,10 @@ public final class Subscription implements HeldMessages.Chooser {
         }
     }
 
-    /** Suspects take turns, too: their attempts do not count now, so the likeliest would stay the same. */
+    /**
+     * Redelivers messages in rotation. Suspects rotate too, because attempts do not count during a backoff and their
+     * ranking would never change.
+     */
     private void giveInTurn(LiveQueue queue, LongPredicate wanted, Claim claim, HandOut handOut) {
         for (Map<Long, Delivery> part :
                 List.of(queue.due.tailMap(queue.tried, false), queue.due.headMap(queue.tried, true))) {
@@ -339,7 +349,7 @@ public final class Subscription implements HeldMessages.Chooser {
         }
     }
 
-    /** What comes again, the lowest first. */
+    /** Redelivers the messages that are due, lowest offset first. */
     private void giveDue(LiveQueue queue, LongPredicate wanted, Claim claim, HandOut handOut) {
         Optional<Delivery> suspect = queue.poison.next(claim.clientId, wanted);
         for (Map.Entry<Long, Delivery> next = queue.due.firstEntry();
@@ -375,19 +385,22 @@ public final class Subscription implements HeldMessages.Chooser {
         lookOn(queue, ahead);
     }
 
-    /** The lowest messages of groups of which no consumer has a message. */
+    /** Leases the first pending messages of the message groups that are not blocked. */
     private void takeInOrder(LiveQueue queue, MessageGroups groups, Again again, Claim claim, HandOut handOut) {
         forgetSkipped(queue);
         groups.passOver(queue.progress.nextUnacked(groups.end()));
         boolean further = groups.knowsWhatIsOut() && takeFree(queue, groups, again, claim, handOut);
         long limit = limit(queue);
-        // All message groups that are known may begin with a bad message.
+        // During a backoff, keep scanning: every known message group may start with a poison message.
         groups.look(queue.progress.base(), limit, further || outage.waits())
                 .ifPresent(range -> outside.lookAtGroups(queue.ref.queueId(), range.from(), range.limit()));
         looksLessFar |= groups.end() < queue.end && (groups.end() >= limit || !groups.hasRoom());
     }
 
-    /** @return whether there may be more for the claim if more of the queue is known, although there are free groups */
+    /**
+     * Leases messages of free groups. Returns whether the claim's filter rejected some, so that a further scan may help
+     * to fill it.
+     */
     private boolean takeFree(LiveQueue queue, MessageGroups groups, Again again, Claim claim, HandOut handOut) {
         Optional<Lookahead> ahead =
                 claim.filter.isAll() ? Optional.empty() : Optional.of(selection.of(queue, claim.filter));
@@ -435,10 +448,10 @@ public final class Subscription implements HeldMessages.Chooser {
     }
 
     /**
-     * Message groups of messages that follow each other.
+     * Applies the result of a scan for message groups.
      *
-     * @param minOffset of the queue: what is below is gone
-     * @param hashes from the first offset on; 0 without a message group
+     * @param minOffset the queue's oldest retained offset
+     * @param hashes the message group hashes from offset {@code first}; 0 for a message without a group
      */
     void groupsSeen(int queueId, long minOffset, long first, List<Integer> hashes) {
         LiveQueue queue = held.queue(queueId);
@@ -452,13 +465,13 @@ public final class Subscription implements HeldMessages.Chooser {
         return !queue.progress.isAcked(offset) && queue.progress.lease(offset).isEmpty();
     }
 
-    /** A filter knows more of the queue: below the end, it wants these and nothing else. */
+    /** Applies the result of a filter scan, which found exactly these matches below {@code end}. */
     void looked(int queueId, Lookahead ahead, long end, List<Long> wanted) {
         ahead.looked(end, wanted);
         judge(held.queue(queueId));
     }
 
-    /** Which filters the group has may be known only now, or have changed, although no message came since. */
+    /** Evaluates the backlog again, because the group's filters can change or become known without a new message. */
     void judgeAgain() {
         if (selection.isSelective()) {
             held.queues().stream()
@@ -478,7 +491,7 @@ public final class Subscription implements HeldMessages.Chooser {
         look(queue);
     }
 
-    /** What no present filter wants holds up no message group. */
+    /** Sets aside the messages that no present filter matches, so that they do not block their message groups. */
     private static void setAside(LiveQueue queue, Selection.Judges judges) {
         if (queue.groups.isPresent()) {
             if (!queue.present.containsAll(judges.present())) {
@@ -499,9 +512,9 @@ public final class Subscription implements HeldMessages.Chooser {
         }
     }
 
-    /** Passes over what no filter that counts wants. */
+    /** Skips the messages in the range that no present or absent filter matches. */
     private void settle(LiveQueue queue, Selection.Judges judges, long from, long to) {
-        // What is acknowledged already may be millions of runs.
+        // Jump over acknowledged ranges, of which there may be millions.
         long first = queue.progress.nextUnacked(from);
         while (first < to) {
             long wanted = judges.nextWanted(first, to);
@@ -510,7 +523,7 @@ public final class Subscription implements HeldMessages.Chooser {
         }
     }
 
-    /** Memory is spent, and the queue would have to wait for messages that only absent filters want. */
+    /** Skips messages that only absent filters match, if memory is exhausted and they would stall the queue. */
     private void makeRoom(LiveQueue queue, Selection.Judges judges) {
         long before = Math.min(queue.end - config.spanMax(), judges.decidedByPresent());
         long base = queue.progress.base();
@@ -522,7 +535,7 @@ public final class Subscription implements HeldMessages.Chooser {
         }
     }
 
-    /** As if acknowledged, except for messages that a consumer still works on. */
+    /** Acknowledges a range of unmatched messages, except for those that are still leased. */
     private void pass(LiveQueue queue, long from, long to) {
         long first = from;
         for (Map.Entry<Long, Delivery> entry :
@@ -568,8 +581,8 @@ public final class Subscription implements HeldMessages.Chooser {
     }
 
     /**
-     * All messages that filters are known to want are acknowledged. Those that follow may be wanted by no filter, and
-     * then no consumer would ask for them.
+     * Continues the filter scans once all known matches are acknowledged. Later messages may match no filter, and then
+     * no receive request would trigger the scan that skips them.
      */
     private void judgeOn(LiveQueue queue) {
         long base = queue.progress.base();
@@ -580,8 +593,8 @@ public final class Subscription implements HeldMessages.Chooser {
     }
 
     /**
-     * Below it messages can be handed out. What is acknowledged above the base costs memory: when that is spent, the
-     * queue waits for the message that blocks, if it is so far back.
+     * Returns the offset below which messages can be delivered. Out-of-order acknowledgements take memory; once it is
+     * exhausted, delivery stays within a fixed distance of the first unacknowledged message.
      */
     private long limit(LiveQueue queue) {
         return held.knowsNoMore() ? Math.min(queue.end, queue.progress.base() + config.spanMax()) : queue.end;

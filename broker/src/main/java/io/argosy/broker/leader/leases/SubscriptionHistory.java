@@ -4,12 +4,12 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What a leader remembers about a subscription for its whole term. A seek or a change of the topic replaces the
+ * The state of a subscription that lasts for the leader's whole term. A seek or a change of the topic replaces the
  * {@link Subscription} itself.
  */
 final class SubscriptionHistory {
 
-    /** Any thread can read its state. Only the consume thread uses the other fields. */
+    /** The backoff, whose status any thread can read. Only the event loop uses the other fields. */
     final Outage outage;
 
     /** The {@link PushLeases#deliveryNanos} at the time when the subscription was suspended; empty once it is open. */

@@ -1,15 +1,13 @@
 /**
- * Tracks which consumer holds which message. The leader decides this ahead of the log and replicates its decisions.
+ * Tracks which consumer holds which message. The leader decides this in memory and then replicates its decisions.
  *
- * <p>{@code Subscription} chooses the messages that a consumer receives. {@code HeldMessages} keeps a {@code Delivery}
+ * <p>{@link Subscription} chooses the messages that a consumer receives. {@link HeldMessages} keeps a {@link Delivery}
  * for each of them until the consumer group has finished with it. A delivery has these states:
- *
  * <ul>
  *   <li>{@code OUT}: the message is leased, and invisible to other consumers until the lease expires.
  *   <li>{@code COMES_AGAIN}: the lease has expired, and the message waits for redelivery.
  *   <li>{@code TO_LETTERS}: the last attempt has ended, and the message is being moved to the dead-letter queue.
  * </ul>
- *
  * <pre>
  * from         to           event
  * (none)       OUT          a consumer receives the message, or a new leader loads its lease
@@ -20,14 +18,14 @@
  * any          (none)       the message is acknowledged, dead-lettered, skipped or deleted by retention
  * </pre>
  *
- * <p>Each attempt without an acknowledgement has an {@code End}, which determines whether it counts towards the maximum
- * number of attempts. While all messages of a consumer group fail, {@code Outage} counts no attempt and limits
+ * <p>Each attempt without an acknowledgement has an {@link End}, which determines whether it counts towards the maximum
+ * number of attempts. While all messages of a consumer group fail, {@link Outage} counts no attempt and limits
  * deliveries to occasional trials.
  *
- * <p>The same state exists twice. {@code AppliedProgress} is the applied state, which the applier thread of every
- * replica maintains. {@code HeldMessages} is the leader's view, which the loop thread owns and discards when the term
- * ends. Both change by the same {@code ProgressChange}s. {@code ChangeProposer} replicates these in the order of the
- * leader's decisions, with one entry in flight.
+ * <p>The same state exists twice. {@link io.argosy.broker.state.group.AppliedProgress} is the applied state, which the
+ * applier thread of every replica maintains. {@link HeldMessages} is the leader's view, which the event loop owns and
+ * discards when the term ends. The same progress changes update both. {@link ChangeProposer} replicates these in the
+ * order of the leader's decisions, with one entry in flight.
  */
 @NullMarked
 package io.argosy.broker.leader.leases;

@@ -6,31 +6,34 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Whether a client of the group lives, whichever replica it talks to: heartbeat or any call within 120 s, and no
- * termination since. Soft state, rebuilt from reports and heartbeats within 35 s of a leader change; until then every
- * client that is unknown counts as alive. Clients are known by their {@link io.argosy.server.session.ClientKey}.
+ * Tracks whether clients of the broker group are alive, on whichever replica they are connected to. A client is alive
+ * if it has sent a heartbeat or request within 120 s and has not terminated since. This is soft state, which a new
+ * leader rebuilds within 35 s; until then, unknown clients count as alive. Clients are identified by their
+ * {@link io.argosy.server.session.ClientKey}.
  */
 public interface ClientLiveness {
 
     boolean alive(String client);
 
-    /** Whether it is gone because it said so. */
+    /** Returns whether the client has closed in an orderly way. */
     default boolean saidGoodbye(String client) {
         return false;
     }
 
     /**
-     * What living clients of the group want of the topic; nothing for those that do not read it. Empty while it is not
-     * known of each of them what it reads, as it is after a change of leader.
+     * Returns the filters that the group's live clients use in the topic. Returns empty while the subscriptions of some
+     * client are unknown, as after a leader change.
      */
     Optional<Set<Filter>> filters(String group, String topic);
 
-    /** A consumer got messages: what operators see of how fast it is. */
+    /** Records that a consumer received messages, for the consumption rate that operators see. */
     default void took(String client, int messages) {}
 
-    /** Called when a connection of a client ended, which may live on; on any thread. */
+    /**
+     * Adds a listener for the end of a client's connection; the client may still be alive. It is called on any thread.
+     */
     void onDisconnected(Consumer<String> listener);
 
-    /** Called when a client said goodbye or fell silent; on any thread. */
+    /** Adds a listener for clients that close or time out. It is called on any thread. */
     void onGone(Consumer<String> listener);
 }

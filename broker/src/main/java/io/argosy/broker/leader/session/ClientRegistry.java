@@ -38,79 +38,85 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The clients this replica has heard of: its own, and on the leader those that other replicas report. Soft state: a new
- * leader knows nothing for a moment and calls every stranger alive meanwhile. Thread-safe.
+ * The clients that this replica knows: those connected to it and, on the leader, those that other replicas report. This
+ * is soft state, so a new leader treats unknown clients as alive for a grace period. Thread-safe.
  *
- * <p>It knows clients by their {@link ClientKey}. Operators see the ids.
+ * <p>Clients are identified by their {@link ClientKey}; operators see the client IDs.
  *
- * <p>What a client reads takes room in the working memory. If there is none, it is not known, and the client counts as
- * one that may want everything.
+ * <p>Subscriptions are charged to the working memory. If it is exhausted, a client's subscriptions stay unknown, and
+ * the client is assumed to accept any message.
  */
 public final class ClientRegistry implements ClientSightings, ClientLiveness {
 
-    /** Silence after which a client counts as gone. */
+    /** The period of inactivity after which a client counts as gone. */
     public static final Duration EXPIRY = Duration.ofMinutes(2);
 
     /**
-     * From the end of a client's last connection until it counts as gone, if nothing is heard of it meanwhile: official
-     * clients connect again after a second, and send a heartbeat every 10 s.
+     * The period of inactivity after which a client without a connection counts as gone. RocketMQ gRPC clients
+     * reconnect after a second and send a heartbeat every 10 s.
      */
     static final Duration WITHOUT_CONNECTION = Duration.ofSeconds(12);
 
     private static final long REPORTED_LATE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** After a change of leader: the slowest official client sends its heartbeats every 30 s. */
+    /**
+     * How long a new leader treats unknown clients as alive. The slowest RocketMQ gRPC client sends a heartbeat every
+     * 30 s.
+     */
     public static final Duration GRACE = Duration.ofSeconds(35);
 
-    /** Clients beyond this number are not tracked, and count as gone once the grace is over. */
+    /** Maximum number of tracked clients. Additional clients count as gone once the grace period has ended. */
     private static final int CLIENTS_MAX = 200_000;
 
     /**
-     * The leader hears what a client reads when that changes, and again once that was so long ago: before it forgets a
-     * client that it hears nothing of, and in case it had no room.
+     * The interval at which unchanged subscriptions are reported again, in case the leader has expired the client or
+     * had no memory for them.
      */
     static final Duration TOLD_AGAIN = EXPIRY.dividedBy(2);
 
-    /** Of lists in one report, which the leader reads on a network thread; the others follow with the next ones. */
+    /**
+     * The size limit for the topic lists in one report, which the leader parses on a network thread. Later reports
+     * carry the rest.
+     */
     private static final int LISTS_BYTES_MAX = 1 << 20;
 
-    /** Operators mend the first ones, and look again. */
+    /** Maximum number of invalid filters that are listed. Operators see the rest after they have fixed these. */
     static final int REFUSED_MAX = 20;
 
     private final LongSupplier nanoClock;
     private final int self;
     private final TopicLists lists;
     private final Departures departures = new Departures();
-    /** By {@link ClientKey}. */
+    /** The clients by {@link ClientKey}. */
     private final ConcurrentHashMap<String, Client> clients = new ConcurrentHashMap<>();
-    /** The newest one with a user, by the client's id. */
+    /** Maps a client ID to the newest {@link ClientKey} that has this ID and a user. */
     private final ConcurrentHashMap<String, String> withUser = new ConcurrentHashMap<>();
-    /** How many clients each user has here. */
+    /** The number of known clients of each user. */
     private final ConcurrentHashMap<String, Integer> ofUsers = new ConcurrentHashMap<>();
 
-    /** Said goodbye here since the last report. */
+    /** The clients that have closed at this replica since the last report. */
     private final ConcurrentLinkedQueue<String> goneSinceReport = new ConcurrentLinkedQueue<>();
 
     private final List<Consumer<String>> goneListeners = new CopyOnWriteArrayList<>();
     private final List<BiConsumer<String, Set<String>>> subscribedListeners = new CopyOnWriteArrayList<>();
     private final List<Consumer<String>> disconnectedListeners = new CopyOnWriteArrayList<>();
-    /** Clients whose last connection ended, until it is clear whether they come back. */
+    /** The clients whose last connection has ended, until they reconnect or count as gone. */
     private final Set<String> disconnected = ConcurrentHashMap.newKeySet();
 
     private volatile long graceEndNanos;
     private volatile long ledSinceNanos;
-    /** Reports are made by one thread. */
+    /** The time of the last report. Only one thread creates reports. */
     private long reportedNanos;
 
     /**
-     * @param nanoClock monotonic
-     * @param memory for what clients read and write
+     * @param nanoClock a monotonic clock
+     * @param memory the account for the clients' topic lists
      */
     public ClientRegistry(LongSupplier nanoClock, WorkingMemory.Account memory) {
         this(0, nanoClock, memory);
     }
 
-    /** @param self this replica; 0 if operators need not know where clients are connected */
+    /** @param self the ID of this replica; 0 if operators do not need to know where clients are connected */
     public ClientRegistry(int self, LongSupplier nanoClock, WorkingMemory.Account memory) {
         this.self = self;
         this.nanoClock = nanoClock;
@@ -122,48 +128,57 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
 
     private static final class Client {
         volatile long seenNanos;
-        /** At this replica itself, not by report. */
+        /** The time of the last request to this replica, excluding reports from other replicas. */
         volatile long seenHereNanos;
 
         volatile boolean seenHere;
         volatile boolean gone;
-        /** It only lost its connection to this replica: it may talk to another one. */
+        /**
+         * Whether the client is gone only because it lost its connection to this replica. It may be using another
+         * replica.
+         */
         volatile boolean goneFromHere;
 
         volatile ClientKind type = ClientKind.UNSPECIFIED;
         volatile String group = "";
-        /** Empty if that is not known. Written under the monitor. */
+        /** The client's subscriptions; empty if they are unknown. Written while holding this object's lock. */
         volatile Optional<TopicList> reads = Optional.empty();
 
-        /** As it told this replica. Written under the monitor. */
+        /**
+         * The topics that the client has announced to this replica for publishing. Written while holding this object's
+         * lock.
+         */
         volatile Optional<TopicList> writes = Optional.empty();
 
-        /** As another replica told it. */
+        /** The topics that the client publishes to, as reported by another replica. */
         volatile SomeTopics writesElsewhere = SomeTopics.NONE;
 
         volatile ClientProgram program = ClientProgram.UNKNOWN;
 
-        /** That it is connected to; 0 if that is not known. */
+        /** The replica that the client is connected to; 0 if it is unknown. */
         volatile int replica;
 
-        /** Has no lists any more. Guarded by this. */
+        /** Whether the client was removed and its topic lists were released. Guarded by this. */
         boolean forgotten;
 
-        /** The leader does not know the present type, group and list. */
+        /** Whether the current type, group and subscriptions still have to be reported to the leader. */
         volatile boolean untold = true;
 
-        /** The sign of life with which the leader heard them. */
+        /** The activity time in the last report that included the type, group and subscriptions. */
         volatile long toldSeenNanos;
 
-        /** On which its calls come here; compared by identity, replaced as a whole. */
+        /**
+         * The connections on which the client's requests arrive. They are compared by identity; the list is copied on
+         * write.
+         */
         volatile List<Object> connections = List.of();
 
         volatile long disconnectedNanos;
 
-        /** Of messages that it gets; empty before the first one. Written under the monitor. */
+        /** The rate of received messages; empty before the first message. Written while holding this object's lock. */
         volatile Optional<Pace> taking = Optional.empty();
 
-        /** Programs that only ask for a route never do. */
+        /** Returns whether the client has announced its type. Programs that only query routes never do. */
         boolean saidWhatItIs() {
             return replica != 0 || type != ClientKind.UNSPECIFIED;
         }
@@ -179,10 +194,11 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     }
 
     /**
-     * As {@link #touch(String)}, with what the call came on: a connection of the client, or the stream on which another
-     * replica passes on the calls of one.
+     * Records a request like {@link #touch(String)}, along with its connection. For a forwarded request, this is the
+     * stream from the forwarding replica.
      *
-     * @return true if the client is new on this connection: then call {@link #ended} once that has ended
+     * @return true if the client is new on this connection; the caller must then call {@link #ended} when the
+     *     connection ends
      */
     public boolean touch(String clientId, Object connection) {
         Client client = touched(clientId);
@@ -201,9 +217,9 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     }
 
     /**
-     * As {@link #touch(String, Object)} for a client that has used the connection before.
+     * Records a request like {@link #touch(String, Object)}, but only if the client has used the connection before.
      *
-     * @return false if it has not: then nothing has happened
+     * @return false if the connection is new, in which case nothing is recorded
      */
     public boolean touchAgain(String clientId, Object connection) {
         Client client = clients.get(clientId);
@@ -214,7 +230,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         return true;
     }
 
-    /** Whether anything was heard of the client lately. */
+    /** Returns whether the client has been active recently. */
     public boolean knows(String clientId) {
         return clients.containsKey(clientId);
     }
@@ -225,12 +241,15 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         return client != null && lives(client);
     }
 
-    /** How many clients of the user are known. */
+    /** Returns the number of known clients of the user. */
     public int countOf(String user) {
         return ofUsers.getOrDefault(user, 0);
     }
 
-    /** A connection of the client has ended. If it was the last one, and nothing more is heard, the client is gone. */
+    /**
+     * Records the end of a connection. After its last connection, a client counts as gone unless it is active again
+     * soon.
+     */
     public void ended(String clientId, Object connection) {
         Client client = clients.get(clientId);
         if (client == null || !client.comesOn(connection)) {
@@ -253,7 +272,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         disconnectedListeners.add(listener);
     }
 
-    /** A call of the client has arrived, here or by relay; on the path of every call. */
+    /** Records a direct or forwarded request of the client. This is on the hot path of every request. */
     public void touch(String clientId) {
         touched(clientId);
     }
@@ -309,7 +328,10 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         }
     }
 
-    /** Takes over the client's use of the list, of what it reads or of what it writes. */
+    /**
+     * Replaces the client's list of subscribed or published topics, and takes over the caller's reference to the new
+     * list.
+     */
     private void uses(Client client, Optional<TopicList> list, boolean reads) {
         Optional<TopicList> unused = list;
         synchronized (client) {
@@ -331,8 +353,8 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     }
 
     /**
-     * Told the group and the topics of a simple consumer whenever it says them, here or at another replica; on network
-     * threads.
+     * Adds a listener that receives a simple consumer's group and topics whenever it announces them to any replica. It
+     * is called on network threads.
      */
     public void onSimpleConsumer(BiConsumer<String, Set<String>> listener) {
         subscribedListeners.add(listener);
@@ -348,7 +370,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         }
     }
 
-    /** It is not in the map any more. */
+    /** Releases the resources of a client that was removed from the map. */
     private void forget(String clientId, Client client) {
         withUser.remove(ClientKey.clientId(clientId), clientId);
         ofUsers.computeIfPresent(ClientKey.user(clientId), (user, count) -> count == 1 ? null : count - 1);
@@ -363,10 +385,10 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         unused.forEach(lists::release);
     }
 
-    /** Those that left in the last two minutes count as well: they may be restarting. */
+    /** Includes the filters of clients that left in the last two minutes, because they may be restarting. */
     @Override
     public Optional<Set<Filter>> filters(String group, String topic) {
-        // Of clients beyond the maximum nothing is known.
+        // Filters are unknown during the grace period, and for clients beyond the maximum.
         if (nanoClock.getAsLong() - graceEndNanos < 0 || clients.size() >= CLIENTS_MAX) {
             return Optional.empty();
         }
@@ -421,8 +443,8 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     }
 
     /**
-     * Messages that a client got before its user was created, or from a leader of an earlier version, are held by its
-     * id alone: they are its own all the same.
+     * Returns whether a live client with a user has this bare client ID. Leases from before the user was created, or
+     * from a leader of an older version, name only the ID but belong to that client.
      */
     private boolean hasGotAUser(String clientId) {
         String key = withUser.get(clientId);
@@ -441,16 +463,16 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         goneListeners.add(listener);
     }
 
-    /** Living clients that consume for the group, sorted; on the leader those of all replicas. */
+    /** Returns the sorted IDs of the group's live consumers. On the leader, this covers all replicas. */
     public List<String> clientsOf(String group) {
         return keysOf(group).stream().map(ClientKey::clientId).toList();
     }
 
     /**
-     * Living consumers that keep their own offsets and may read the topic, by group; all sorted. Pull consumers are of
-     * that kind, and all classic ones.
+     * Returns the live pull and remoting consumers that may be reading the topic, sorted and by consumer group.
      *
-     * @param hasProgress of a group, in the topic: a consumer that takes its queues itself tells of them late, or never
+     * @param hasProgress tests whether a group has offsets in the topic. A consumer that assigns its own queues
+     *     announces them late or never.
      */
     public SortedMap<String, SortedSet<String>> pulling(String topic, Predicate<String> hasProgress) {
         SortedMap<String, SortedSet<String>> found = new TreeMap<>();
@@ -482,10 +504,11 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     }
 
     /**
-     * Clients that live and those that left in the last hour, by id; on the leader those of all replicas.
+     * Lists the live clients and those that left in the last hour, ordered by ID. On the leader, this covers all
+     * replicas.
      *
-     * @param after only ids after this one
-     * @param group only its consumers; empty for all clients
+     * @param after the client ID after which the list starts
+     * @param group the consumer group to list; empty for all clients
      */
     public List<SeenClient> list(String after, int max, String group) {
         long nowNanos = nanoClock.getAsLong();
@@ -499,12 +522,12 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         clients.forEach((clientId, client) -> {
             if (client.saidWhatItIs() && isListed(clientId, client.group, after, group) && lives(client)) {
                 ids.add(clientId);
-                left.remove(clientId); // It came back.
+                left.remove(clientId); // The client has returned.
             }
         });
         return ids.stream()
                 .sorted()
-                // Some may have left since.
+                // A client may have been removed in the meantime.
                 .flatMap(clientId -> Optional.ofNullable(left.get(clientId))
                         .or(() -> Optional.ofNullable(clients.get(clientId))
                                 .map(client -> seen(clientId, client, nowNanos)))
@@ -547,7 +570,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         }
     }
 
-    /** How many living clients consume, by group; on the leader those of all replicas. */
+    /** Returns the number of live consumers of each group. On the leader, this covers all replicas. */
     public Map<String, Integer> countByGroup() {
         Map<String, Integer> counts = new HashMap<>();
         clients.forEach((clientId, client) -> {
@@ -569,7 +592,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         return users;
     }
 
-    /** What living clients read, by group; on the leader those of all replicas. */
+    /** Returns the subscriptions of the live consumers of each group. On the leader, this covers all replicas. */
     public Map<String, GroupReading> readings() {
         Map<String, GroupReading> readings = new HashMap<>();
         clients.forEach((clientId, client) -> {
@@ -581,17 +604,17 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         return readings;
     }
 
-    /** Those of which a living consumer has a filter that is refused. */
+    /** Returns the consumer groups in which a live consumer has an invalid filter. */
     public Set<String> groupsWithRefusedFilter() {
         Map<String, GroupReading> readings = readings();
         readings.values().removeIf(reading -> !reading.hasRefusedFilter());
         return readings.keySet();
     }
 
-    /** A client gets nothing of a topic, because what it asks for is no filter. */
+    /** An invalid filter expression, because of which a client receives nothing from a topic. */
     public record RefusedFilter(String clientId, String topic, boolean sql, String expression, String reason) {}
 
-    /** Of living consumers of the group, sorted; at most {@link #REFUSED_MAX}. */
+    /** Returns up to {@link #REFUSED_MAX} invalid filters of the group's live consumers, sorted. */
     public List<RefusedFilter> refusedFilters(String group) {
         return keysOf(group).stream()
                 .flatMap(clientId -> Optional.ofNullable(clients.get(clientId)).flatMap(client -> client.reads).stream()
@@ -609,10 +632,10 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
                 ClientKey.clientId(clientId), topic, expression.sql(), expression.text(), filter.problem());
     }
 
-    /** This replica is the leader now; others will report. */
+    /** Starts the grace period of a new leader, during which the other replicas report their clients. */
     public void beganToLead() {
         departures.dropSilent();
-        // They will tell which of these live: until then it is not known.
+        // Clients that disconnected from this replica may be alive elsewhere, so treat them as unknown.
         clients.forEach((clientId, client) -> {
             if (client.goneFromHere && clients.remove(clientId, client)) {
                 forget(clientId, client);
@@ -622,7 +645,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         graceEndNanos = ledSinceNanos + GRACE.toNanos();
     }
 
-    /** Forgets clients that were silent for too long; call about every second. */
+    /** Removes the clients that have been inactive for too long. Call it about once a second. */
     public void expire() {
         long nowNanos = nanoClock.getAsLong();
         disconnected.removeIf(clientId -> isJudged(clientId, nowNanos));
@@ -639,12 +662,11 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         });
     }
 
-    /** Whether it is clear what became of a client without a connection; tells if it is gone. */
+    /** Returns whether the state of a disconnected client is resolved, and notifies the listeners if it is gone. */
     private boolean isJudged(String clientId, long nowNanos) {
         Client client = clients.get(clientId);
-        // Streams of other replicas end with the lead, and their clients live on. What a client did before its end may
-        // be
-        // reported a moment later.
+        // Forwarding streams end when the leader changes, while their clients stay alive. Activity from before a
+        // disconnect may be reported slightly after it.
         if (client == null
                 || !client.connections.isEmpty()
                 || client.seenNanos - client.disconnectedNanos > REPORTED_LATE_NANOS
@@ -661,7 +683,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         return true;
     }
 
-    /** What another replica has seen. */
+    /** Merges another replica's report. */
     public void merge(ClientReport report) {
         Function<String, List<String>> withId = report.getTellsUsers() ? List::of : keysById();
         for (ClientSighting sighting : report.getSeenList()) {
@@ -674,7 +696,10 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         }
     }
 
-    /** For reports of older replicas, which know no users: what they say holds for each client with the id. */
+    /**
+     * Maps a client ID to all keys with that ID. Reports of older replicas have no users, so they apply to each such
+     * client.
+     */
     private Function<String, List<String>> keysById() {
         Map<String, List<String>> keys = clients.keySet().stream().collect(Collectors.groupingBy(ClientKey::clientId));
         return id -> keys.getOrDefault(id, List.of(id));
@@ -692,7 +717,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
             client.gone = false;
             client.goneFromHere = false;
         }
-        // Without a type it is a sign of life, and nothing else about the client has changed.
+        // An entry without a type only reports activity; the client's details are unchanged.
         if (sighting.getClientType() != ClientKind.UNSPECIFIED.number() && clients.get(key) == client) {
             client.type = ClientKind.ofNumber(sighting.getClientType()).orElse(ClientKind.UNSPECIFIED);
             client.group = sighting.getGroup();
@@ -708,9 +733,10 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     }
 
     /**
-     * For the leader.
+     * Creates a report for the leader.
      *
-     * @param everything all clients of this replica with all about them, not just what is new since the last report
+     * @param everything whether to include all clients of this replica in full, instead of the changes since the last
+     *     report
      */
     public ClientReport report(boolean everything) {
         long nowNanos = nanoClock.getAsLong();
@@ -727,7 +753,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
                         .setUser(ClientKey.user(clientId))
                         .setAgeMillis((int) TimeUnit.NANOSECONDS.toMillis(nowNanos - seenNanos));
                 if (client.untold || seenNanos - client.toldSeenNanos >= TOLD_AGAIN.toNanos()) {
-                    // First, because it may change while it is written.
+                    // Clear the flag first, so that a concurrent change is included in the next report.
                     client.untold = false;
                     client.toldSeenNanos = seenNanos;
                     sighting.setClientType(client.type.number()).setGroup(client.group);

@@ -5,17 +5,17 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.BiConsumer;
 
-/** Clients that left lately, for operators. Thread-safe. */
+/** The clients that have left recently, which operators can list. Thread-safe. */
 final class Departures {
 
     static final Duration KEPT = Duration.ofHours(1);
 
-    /** Of more only the last ones are known. */
+    /** Maximum number of entries. The oldest are dropped first. */
     static final int MAX = 10_000;
 
     private record Departure(String key, SeenClient client, long atNanos) {}
 
-    /** The oldest first. Guarded by this. */
+    /** The departures, oldest first. Guarded by this. */
     private final Deque<Departure> departures = new ArrayDeque<>();
 
     synchronized void add(String key, SeenClient client, long nowNanos) {
@@ -26,12 +26,15 @@ final class Departures {
         departures.addLast(new Departure(key, client, nowNanos));
     }
 
-    /** What this replica heard no more of may have gone on elsewhere. */
+    /** Drops the clients that timed out at this replica, because they may have moved to another one. */
     synchronized void dropSilent() {
         departures.removeIf(departure -> departure.client.end() == SeenClient.End.SILENCE);
     }
 
-    /** As of now, the oldest first, each with its {@link io.argosy.server.session.ClientKey}. */
+    /**
+     * Visits each departed client with its {@link io.argosy.server.session.ClientKey}, oldest first, with ages as of
+     * now.
+     */
     synchronized void all(long nowNanos, BiConsumer<String, SeenClient> consumer) {
         dropOld(nowNanos);
         departures.forEach(departure ->

@@ -4,10 +4,10 @@ import io.argosy.broker.leader.session.TopicLists.TopicList;
 import java.util.HashSet;
 import java.util.Set;
 
-/** What the living consumers of a group have told that they read, at one moment. */
+/** A snapshot of the subscriptions that the live consumers of one group have announced. */
 public final class GroupReading {
 
-    /** Consumers of one application share their list. */
+    /** The distinct topic lists. Consumers of one application share a list. */
     private final Set<TopicList> lists = new HashSet<>();
 
     private boolean untold;
@@ -16,7 +16,7 @@ public final class GroupReading {
 
     void add(TopicList list) {
         lists.add(list);
-        // A consumer that pulls may take its queues without subscribing.
+        // A pull consumer may assign its own queues without subscribing.
         untold |= list.filters().isEmpty();
     }
 
@@ -24,12 +24,12 @@ public final class GroupReading {
         untold = true;
     }
 
-    /** Whether one of them has told that it reads the topic. */
+    /** Returns whether a consumer has subscribed to the topic. */
     public boolean reads(String topic) {
         return lists.stream().anyMatch(list -> list.filters().containsKey(topic));
     }
 
-    /** The same, or one has not told what it reads. */
+    /** Returns whether a consumer has subscribed to the topic, or has unknown subscriptions. */
     public boolean mayRead(String topic) {
         return untold || reads(topic);
     }

@@ -2,14 +2,14 @@ package io.argosy.broker.leader.session;
 
 import java.util.concurrent.TimeUnit;
 
-/** How many things happen a second, over the last half minute to minute. Thread-safe. */
+/** Measures events per second over the last 30 to 60 seconds. Thread-safe. */
 final class Pace {
 
     private static final long SPAN_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private long beganNanos;
     private long count;
-    /** Of the span before this one. */
+    /** The number of events in the previous interval. */
     private long countBefore;
 
     private long nanosBefore;

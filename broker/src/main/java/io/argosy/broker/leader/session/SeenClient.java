@@ -7,15 +7,15 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * A client as operators see it.
+ * The description of a client that operators see.
  *
- * @param user that it is; empty if it has shown nothing that says so
- * @param group of a consumer, else empty
- * @param topics that a consumer reads or a producer writes
- * @param replica that it is connected to; 0 if that is not known
- * @param silent since its last sign of life
- * @param takenPerSecond messages that a consumer gets
- * @param left since it left; zero if it is there
+ * @param user the authenticated user; empty if the client has presented no credentials
+ * @param group the consumer group; empty for a producer
+ * @param topics the topics that the client subscribes or publishes to
+ * @param replica the replica that the client is connected to; 0 if it is unknown
+ * @param silent the time since the client's last activity
+ * @param takenPerSecond the rate at which a consumer receives messages
+ * @param left the time since the client left; zero if it is alive
  */
 public record SeenClient(
         String clientId,
@@ -32,14 +32,14 @@ public record SeenClient(
 
     /** How a client left. */
     public enum End {
-        /** It is there. */
+        /** The client has not left. */
         NONE,
         GOODBYE,
-        /** Its connection ended, or nothing more was heard of it. */
+        /** The client disconnected or timed out. */
         SILENCE
     }
 
-    /** @param more there are others */
+    /** @param more whether the list of names is truncated */
     public record SomeTopics(List<String> names, boolean more) {
 
         static final SomeTopics NONE = new SomeTopics(List.of(), false);
@@ -50,18 +50,18 @@ public record SeenClient(
             names = List.copyOf(names);
         }
 
-        /** The first ones by name. */
+        /** Returns the first topics in alphabetical order. */
         static SomeTopics of(Collection<String> all) {
             return new SomeTopics(all.stream().sorted().limit(MAX).toList(), all.size() > MAX);
         }
     }
 
-    /** It left now. */
+    /** Returns a copy for a client that has just left. */
     SeenClient ended(End how) {
         return new SeenClient(clientId, user, type, group, topics, program, replica, silent, 0, how, Duration.ZERO);
     }
 
-    /** The same, some time later. */
+    /** Returns a copy whose ages are increased by the time. */
     SeenClient later(Duration time) {
         return new SeenClient(
                 clientId,

@@ -9,17 +9,18 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What clients read and write. Clients of one application have equal lists, and each list, and each filter, is kept
- * once for all of them. Thread-safe; nothing here takes long, because clients tell their lists on network threads.
+ * Interns the lists of topics that clients subscribe or publish to. Clients of one application have equal lists, so
+ * each list and each filter is stored once and reference-counted. Thread-safe. Operations must be fast, because they
+ * run on network threads.
  */
 final class TopicLists {
 
-    /** Of heap, with its name and its place in a list; measured. */
+    /** The measured heap overhead per topic in a list, including the string object of its name. */
     private static final int TOPIC_BYTES = 120;
 
     private static final int FILTER_BYTES = 450;
 
-    /** Of its text, and of the condition that is made of it. */
+    /** The heap used per character of a filter, for its text and its compiled form. */
     private static final int FILTER_CHARACTER_BYTES = 6;
 
     private final WorkingMemory.Account memory;
@@ -31,14 +32,14 @@ final class TopicLists {
         this.memory = memory;
     }
 
-    /** Equal to itself only: there is one for each expression. */
+    /** An interned filter expression, which is compared by identity. */
     static final class SharedFilter {
         private final MessageSelector expression;
         private final WorkingMemory.Account charged;
-        // Guarded by the lists.
+        // Guarded by the lock of the enclosing pool.
         private int uses;
 
-        /** Made when a leader first needs it; written before {@link #made}. */
+        /** The compiled filter, created when a leader first needs it. Written before {@link #made}. */
         private volatile Optional<Filter> filter = Optional.empty();
 
         private volatile String problem = "";
@@ -53,7 +54,10 @@ final class TopicLists {
             return expression;
         }
 
-        /** Empty if the expression is illegal: receives that ask for it are refused. */
+        /**
+         * Returns the compiled filter, or empty if the expression is invalid. Receive requests with it are then
+         * rejected.
+         */
         Optional<Filter> filter() {
             if (!made) {
                 filter = make();
@@ -62,7 +66,7 @@ final class TopicLists {
             return filter;
         }
 
-        /** Why the expression is illegal; empty if it is not. */
+        /** Returns why the expression is invalid, or an empty string if it is valid. */
         String problem() {
             return filter().isPresent() ? "" : problem;
         }
@@ -82,12 +86,12 @@ final class TopicLists {
         }
     }
 
-    /** One list, for all clients that have it. */
+    /** An interned list of topics with their filters. */
     static final class TopicList {
         private final Map<String, SharedFilter> filters;
         private final long bytes;
         private final WorkingMemory.Account charged;
-        // Guarded by the lists.
+        // Guarded by the lock of the enclosing pool.
         private int uses;
 
         private TopicList(Map<String, SharedFilter> filters, WorkingMemory.Account charged) {
@@ -98,18 +102,18 @@ final class TopicLists {
                     .sum();
         }
 
-        /** By topic. */
+        /** Returns the filters by topic name. */
         Map<String, SharedFilter> filters() {
             return filters;
         }
     }
 
     /**
-     * Keeps a list for one more client: {@link #release} it once.
+     * Returns the interned list and adds a reference, which the caller must {@link #release} once.
      *
-     * @param user whose share is charged for the list and the filters that no other client has yet
-     * @param topics with what is wanted of each
-     * @return empty if there is no room for it
+     * @param user the user who is charged for the list and its filters, unless they are already stored
+     * @param topics the filter expression of each topic
+     * @return the list; empty if there is no memory for it
      */
     synchronized Optional<TopicList> keep(String user, Map<String, MessageSelector> topics) {
         WorkingMemory.Account share = memory.of(user);

@@ -10,16 +10,16 @@ import java.util.Map;
 import java.util.SortedMap;
 
 /**
- * Which queues each member is to read. The same question has always the same answer, every queue has one reader, and no
- * two members differ by more than one queue.
+ * Assigns the queues of a topic to the members of a consumer group. The result is deterministic, every queue has one
+ * owner, and the members' queue counts differ by at most one.
  */
 final class Assignment {
 
     private Assignment() {}
 
     /**
-     * @param held what each member reads now; no queue twice
-     * @return a set for each member
+     * @param held the queues that each member currently owns; the sets must be disjoint
+     * @return the queues assigned to each member
      */
     static Map<String, BitSet> of(Strategy strategy, int queueCount, SortedMap<String, BitSet> held) {
         if (held.isEmpty()) {
@@ -55,10 +55,10 @@ final class Assignment {
         return result;
     }
 
-    /** The members with the most queues may keep one more than the others: so the fewest queues move. */
+    /** Moves as few queues as possible. The members that own the most queues get the larger shares. */
     private static Map<String, BitSet> sticky(int queueCount, SortedMap<String, BitSet> held) {
         List<String> members = new ArrayList<>(held.keySet());
-        // A stable sort: equals stay in the order of their names.
+        // The sort is stable, so ties stay in name order.
         members.sort(Comparator.comparingInt(member -> -count(held, member)));
         Map<String, BitSet> result = new HashMap<>();
         BitSet free = new BitSet(queueCount);
@@ -84,7 +84,7 @@ final class Assignment {
         return held.getOrDefault(member, new BitSet()).cardinality();
     }
 
-    /** Of the member at this place: the first ones get what does not divide. */
+    /** Returns the number of queues for the member at this index. The first members get the remainder. */
     private static int share(int queueCount, int members, int place) {
         return queueCount / members + (place < queueCount % members ? 1 : 0);
     }

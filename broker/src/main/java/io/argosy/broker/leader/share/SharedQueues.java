@@ -26,20 +26,21 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Assigns queues on the leader. What it knows is in memory only and ends with its term: members tell the next leader what
- * they read. All but {@link #assign} runs on the thread of the timers.
+ * Coordinates queue assignment on the leader, with one {@link Sharing} per consumer group and topic. The state is in
+ * memory and ends with the term; members report their queues to the next leader. Everything except {@link #assign} runs
+ * on the timer thread.
  *
- * <p>A topic that is not there has no queues: its readers wait for it to appear.
+ * <p>A topic that does not exist has no queues, so its consumers wait until it is created.
  *
- * <p>A new leader waits for members of earlier ones, see {@link Sharing}. A topic or a consumer group that was not
- * there when its term began has none, because a group is in the log before it gets queues.
+ * <p>A new leader waits for the members of earlier leaders to report. It need not wait for a topic or consumer group
+ * that was created in its own term, because a group is committed to the log before it is assigned queues.
  */
 public final class SharedQueues implements QueueAssignments {
 
-    /** Of one group in one topic; more would mostly have nothing to read. */
+    /** Maximum number of members per consumer group and topic. Most additional members would get no queue. */
     static final int READERS_MAX = 1_000;
 
-    /** Of all groups; each costs about 1 KB. */
+    /** Maximum number of members of all consumer groups together. Each takes about 1 KB. */
     static final int READERS_OF_ALL_MAX = 10_000;
 
     private static final int MEMBER_CHARS_MAX = 1_024;
@@ -47,16 +48,16 @@ public final class SharedQueues implements QueueAssignments {
     private static final long ANSWER_MARGIN_NANOS = Duration.ofMillis(500).toNanos();
 
     /**
-     * The consumer groups in the log.
+     * Access to the replicated consumer groups.
      *
-     * @param hasAllSharers whether earlier leaders, too, gave queues only to these
+     * @param hasAllSharers whether earlier leaders also assigned queues only to groups that are in the log
      */
     public record Groups(Supplier<List<String>> names, BooleanSupplier hasAllSharers, Creation creation) {}
 
-    /** Brings a consumer group into the log, unless it is there. */
+    /** Creates a consumer group unless it exists. */
     public interface Creation {
 
-        /** Runs the action on any thread once the group exists, or ends the request if that fails. */
+        /** Runs the action on any thread once the group exists, or fails the request if it cannot be created. */
         void withGroup(String group, PendingRequest completion, Runnable action);
     }
 
@@ -72,7 +73,7 @@ public final class SharedQueues implements QueueAssignments {
     private final Map<Key, Sharing> sharings = new HashMap<>();
     private boolean leading;
     private long term;
-    /** Whether an earlier leader may have given queues of the topic to members of the group that still live. */
+    /** Tests whether live members of a group may own queues of a topic that an earlier leader assigned. */
     private BiPredicate<String, TopicView> sharedBefore = (group, topic) -> false;
 
     public SharedQueues(Topics topics, Groups groups, TopicUse uses, Leadership leadership, Timers timers) {
@@ -168,7 +169,7 @@ public final class SharedQueues implements QueueAssignments {
             return Optional.of("the broker group has " + readersOfAllMax
                     + " consumers that share topics already, which is the limit: close some");
         }
-        // No user can have more than remains free while at least half is free.
+        // Once half of the slots are used, a user may not hold more slots than remain free.
         if (!user.isEmpty()
                 && all >= free
                 && sharings.values().stream()
@@ -189,7 +190,7 @@ public final class SharedQueues implements QueueAssignments {
         return sharing;
     }
 
-    /** The answer must leave before the call's deadline. */
+    /** Returns how long the request may wait, so that the response is sent before its deadline. */
     private Duration wait(CallContext context, AssignmentRequest asked) {
         long leftNanos = context.deadlineNanos() - timers.nanoTime() - ANSWER_MARGIN_NANOS;
         long askedNanos = asked.waitMax().toNanos();
@@ -223,7 +224,7 @@ public final class SharedQueues implements QueueAssignments {
         }
     }
 
-    /** Members of earlier leaders have asked by now, or are dead. */
+    /** Ends the wait for members of earlier leaders, which have either reported or timed out by now. */
     private void settle(long since) {
         if (leading && term == since) {
             sharedBefore = (group, topic) -> false;

@@ -11,25 +11,24 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The members of one consumer group that share one topic: what each reads, and which of them is still there. All on the
- * thread of the timers.
+ * Rebalances the queues of one topic among the members of one consumer group. Runs on the timer thread.
  *
- * <p>A queue changes hands in two steps. Its reader is told to put it down, does so and asks again without it; only
- * then does another get it. A member that says nothing loses its queues after {@link #SILENCE}; it puts them down by
- * itself before.
+ * <p>A queue is reassigned in two steps. Its owner is told to release it, and confirms this by polling without it. Only
+ * then does another member get the queue. An unresponsive member loses its queues after {@link #SILENCE}, and stops
+ * reading them on its own before that.
  *
- * <p>A new leader does not know what members read that have not asked yet. Until it does, or until they count as dead,
- * all keep what they have and nothing is given away.
+ * <p>A new leader does not know the queues of members that have not polled yet. Until all queues are accounted for or
+ * those members have timed out, every member keeps its queues and none is assigned.
  */
 final class Sharing {
 
-    /** For how long a question waits for news at most. */
+    /** Maximum time that a request waits for a change of the assignment. */
     static final Duration WAIT_MAX = Duration.ofSeconds(2);
 
-    /** After the wait of its last question, a member that asks nothing is taken for dead. */
+    /** The session timeout of a member, measured from the end of its last request's waiting time. */
     static final Duration SILENCE = Duration.ofSeconds(8);
 
-    /** Where what a member may read is told, once. */
+    /** Receives the single response to a member's request. */
     interface Answer {
 
         void read(BitSet queues);
@@ -38,9 +37,11 @@ final class Sharing {
     }
 
     /**
-     * @param user empty if the member has no access key
-     * @param sequence rises with each question of the member
-     * @param held what it reads
+     * A member's request for its assignment.
+     *
+     * @param user the member's user; empty if it has no access key
+     * @param sequence a number that increases with each request of the member
+     * @param held the queues that the member currently reads
      */
     record Question(String member, String user, long sequence, Strategy strategy, BitSet held, Duration patience) {}
 
@@ -48,9 +49,12 @@ final class Sharing {
         private String user = "";
         private long sequence;
         private Strategy strategy = Strategy.STICKY;
-        /** What it said it reads. */
+        /** The queues that the member reported in its last request. */
         private BitSet said = new BitSet();
-        /** What it may be reading: also what it was given since, and what it has not put down yet. */
+        /**
+         * The queues that the member may be reading, including those granted since its last request and those not yet
+         * released.
+         */
         private BitSet reads = new BitSet();
 
         private Optional<Answer> waiting = Optional.empty();
@@ -67,14 +71,14 @@ final class Sharing {
     private final Runnable whenEmpty;
     private final SortedMap<String, Member> members = new TreeMap<>();
     private int queueCount;
-    /** Whether every member that reads a queue is known here. */
+    /** Whether all members that own a queue are known. */
     private boolean settled;
 
     private Map<String, BitSet> plan = Map.of();
 
     /**
-     * @param settled whether no member can have got a queue from an earlier leader
-     * @param whenEmpty told when the last member is gone
+     * @param settled whether it is certain that no member has a queue from an earlier leader
+     * @param whenEmpty runs when the last member has left
      */
     Sharing(Timers timers, int queueCount, boolean settled, Runnable whenEmpty) {
         this.timers = timers;
@@ -132,7 +136,7 @@ final class Sharing {
         }
     }
 
-    /** The member puts down all it has; a call that is older than its last question changes nothing. */
+    /** Removes a member and releases its queues. A request that is older than the member's last one is ignored. */
     void leave(String name, long sequence) {
         Member member = members.get(name);
         if (member == null || sequence < member.sequence) {
@@ -148,7 +152,7 @@ final class Sharing {
         }
     }
 
-    /** The caller would not get the answer: queues that it is given would not be read. */
+    /** Drops a canceled request, so that no queue is granted in a response that the member would never get. */
     void forget(Answer answer) {
         members.values().stream()
                 .filter(member -> member.waiting.filter(answer::equals).isPresent())
@@ -165,7 +169,7 @@ final class Sharing {
         }
     }
 
-    /** Members that have not asked by now are dead. */
+    /** Ends the wait for members of earlier leaders, and assigns their queues. */
     void settle() {
         if (!settled) {
             settled = true;
@@ -173,7 +177,7 @@ final class Sharing {
         }
     }
 
-    /** Another replica leads. */
+    /** Fails the waiting requests and removes all members, because the term has ended. */
     void end() {
         for (Member member : members.values()) {
             member.stopTimers();
@@ -184,8 +188,8 @@ final class Sharing {
     }
 
     /**
-     * Only when something has changed for good: a plan that followed each step of the members would move more than it
-     * must.
+     * Computes the target assignment. It is not recomputed after each handover step, which would move more queues than
+     * necessary.
      */
     private void plan() {
         SortedMap<String, BitSet> held = new TreeMap<>();
@@ -195,7 +199,7 @@ final class Sharing {
         tellAll();
     }
 
-    /** While members disagree, as they do when a setting is rolled out, the fewest queues move. */
+    /** Returns the members' common strategy, or the sticky strategy while they disagree, as during a rolling change. */
     private Strategy strategy() {
         List<Strategy> wanted = members.values().stream()
                 .map(member -> member.strategy)
@@ -215,7 +219,7 @@ final class Sharing {
         members.forEach((name, member) -> tell(name, member, taken));
     }
 
-    /** Answers the member if it is to read something else than it said. */
+    /** Responds to a waiting member if its assignment differs from the queues that it reported. */
     private void tell(String name, Member member, BitSet taken) {
         if (member.waiting.isPresent()) {
             BitSet othersRead = (BitSet) taken.clone();

@@ -1,4 +1,8 @@
-/** Consumers that read queues by offset share the queues of a topic. */
+/**
+ * Assigns the queues of a topic to the pull consumers of a consumer group. {@link SharedQueues} serves the requests on
+ * the leader, {@link Sharing} hands queues over between members, and {@link Assignment} computes the target assignment.
+ * The state is in memory and belongs to the timer thread.
+ */
 @NullMarked
 package io.argosy.broker.leader.share;
 
