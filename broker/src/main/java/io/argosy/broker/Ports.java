@@ -5,6 +5,7 @@ import io.argosy.broker.leader.Leading;
 import io.argosy.broker.leader.core.GroupLeadership;
 import io.argosy.broker.leader.remoting.StoredTopicNumbers;
 import io.argosy.broker.leader.timer.AskedTransactions;
+import io.argosy.broker.leader.timer.OrphanChecks;
 import io.argosy.broker.metrics.BrokerMetrics;
 import io.argosy.broker.protocol.admin.AdminListener;
 import io.argosy.broker.protocol.admin.AdminParts;
@@ -215,7 +216,7 @@ final class Ports {
                         replica.namespaces,
                         finder.thread(),
                         replica.ground.clock,
-                        replica.ground.nanoClock)::open,
+                        replica.ground.nanoClock, OrphanChecks.FIRST_MILLIS, HalfTickets.ROWS_MAX)::open,
                 new StoredTopicNumbers(config.group(), state.topics(), state.features()),
                 finder,
                 group -> state.progress().settings(group).attemptsInForce(),

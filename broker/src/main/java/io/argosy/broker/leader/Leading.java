@@ -3,12 +3,16 @@ package io.argosy.broker.leader;
 import io.argosy.broker.api.AtomicPublisher;
 import io.argosy.broker.api.BatchPublisher;
 import io.argosy.broker.api.BatchReads;
+import io.argosy.broker.api.ConsumerLocks;
+import io.argosy.broker.api.DeadLetterCopies;
 import io.argosy.broker.api.DelayedMessages;
+import io.argosy.broker.api.GroupMembers;
 import io.argosy.broker.api.MessageLeases;
 import io.argosy.broker.api.Offsets;
 import io.argosy.broker.api.Publisher;
 import io.argosy.broker.api.QueueAssignments;
 import io.argosy.broker.api.QueueReads;
+import io.argosy.broker.api.TopicCreator;
 import io.argosy.broker.api.Transactions;
 import io.argosy.broker.api.Transactions.StatusCheckEncoder;
 import io.argosy.broker.leader.consume.BatchLocator;
@@ -421,19 +425,29 @@ public final class Leading {
         return parts.clock;
     }
 
-    public Members members() {
-        return members;
+    /** Returns the membership of remoting consumers. Joining also records the consumer and its subscriptions. */
+    public GroupMembers members() {
+        return (context, request, completion) -> {
+            String group = request.group();
+            // Members checks the permissions, and throws if one is missing.
+            members.watch(
+                    context,
+                    request,
+                    completion,
+                    () -> offsetConsumers.remotingConsumerAdmitted(context, group, request.mode()));
+            request.topics().forEach(topic -> consuming.subscribed(group, topic));
+        };
     }
 
-    public QueueLocks queueLocks() {
+    public ConsumerLocks queueLocks() {
         return queueLocks;
     }
 
-    public EnsureTopic ensureTopic() {
+    public TopicCreator ensureTopic() {
         return ensureTopic;
     }
 
-    public Letters letters() {
+    public DeadLetterCopies letters() {
         return letters;
     }
 

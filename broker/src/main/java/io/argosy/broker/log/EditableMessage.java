@@ -48,6 +48,21 @@ public final class EditableMessage {
         return message.getUserPropertiesOrDefault(name, defaultValue);
     }
 
+    /** Returns a property that only remoting clients see, or an empty string. */
+    public String remotingProperty(String name) {
+        return RemotingParts.property(message.build(), name).orElse("");
+    }
+
+    /** Removes the delivery time, and the attributes that the broker added when it delivered the message. */
+    public void clearDelivery() {
+        message.getSystemPropertiesBuilder()
+                .clearStoreTimestamp()
+                .clearStoreHost()
+                .clearQueueOffset()
+                .clearQueueId()
+                .clearDeliveryTimestamp();
+    }
+
     public EditableMessage putProperty(String name, String value) {
         message.putUserProperties(name, value);
         return this;

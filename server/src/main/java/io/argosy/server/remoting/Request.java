@@ -18,7 +18,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,7 +66,8 @@ public final class Request {
     /** Handles a call that is rejected for its credentials or permissions. */
     private volatile Consumer<String> denial = why -> answer(Result.NO_RIGHT, why);
 
-    private volatile @Nullable FrameCall newest;
+    private volatile boolean cancelled;
+    private volatile Runnable cancellation = () -> {};
 
     Request(ClassicConnection connection, Frame frame) {
         this.connection = connection;
@@ -206,11 +206,21 @@ public final class Request {
         answer(Result.of(status), status.getMessage());
     }
 
-    /** The newest call of it is not needed any more. */
+    /** Cancels the latest call of this request, because its result is no longer needed. */
     public void cancel() {
-        FrameCall call = newest;
-        if (call != null) {
-            call.cancel(io.grpc.Status.CANCELLED);
+        cancelled = true;
+        cancellation.run();
+    }
+
+    public boolean isCancelled() {
+        return cancelled;
+    }
+
+    /** Sets the action that cancels the latest call. The action must tolerate being run twice. */
+    public void onCancel(Runnable action) {
+        cancellation = action;
+        if (cancelled) {
+            action.run();
         }
     }
 
@@ -256,9 +266,14 @@ public final class Request {
     // ---- calls ----
 
     /** Makes an in-process gRPC call that has one response; see {@link #callStreaming}. */
-    public <Q extends MessageLite, A> void call(
-            MethodDescriptor<Q, A> method, String clientId, Q message, Duration timeout, Consumer<A> answered) {
-        callStreaming(method, clientId, message, timeout, responses -> answered.accept(responses.get(0)));
+    public <A> void call(
+            MethodDescriptor<?, A> method,
+            String clientId,
+            MessageLite message,
+            Duration timeout,
+            Consumer<A> answered) {
+        callStreaming(
+                method, clientId, message, timeout, responses -> answered.accept(parse(method, responses.get(0))));
     }
 
     /**
@@ -267,8 +282,12 @@ public final class Request {
      *
      * @param answered receives all responses when the call has ended
      */
-    public <Q extends MessageLite, A> void callStreaming(
-            MethodDescriptor<Q, A> method, String clientId, Q message, Duration timeout, Consumer<List<A>> answered) {
+    public void callStreaming(
+            MethodDescriptor<?, ?> method,
+            String clientId,
+            MessageLite message,
+            Duration timeout,
+            Consumer<List<ByteString>> answered) {
         List<ByteString> messages = new ArrayList<>(2);
         FrameCall[] call = new FrameCall[1];
         FrameCall started = connection.newCall(method, new FrameCall.Answers() {
@@ -294,21 +313,16 @@ public final class Request {
                     return;
                 }
                 whenWritten(call[0]::read);
-                run(() -> {
-                    List<A> answers = new ArrayList<>(messages.size());
-                    for (ByteString each : messages) {
-                        answers.add(parse(method, each));
-                    }
-                    answered.accept(answers);
-                });
+                run(() -> answered.accept(messages));
             }
         });
         call[0] = started;
-        newest = started;
+
         connection.calls.add(started);
         started.start(headers(clientId), timeout.toNanos());
         started.send(message.toByteString());
         started.halfClose();
+        onCancel(() -> started.cancel(io.grpc.Status.CANCELLED));
     }
 
     @SuppressWarnings("unchecked") // The prototype is a response of the method.

@@ -73,14 +73,14 @@ public final class Result {
 
         private static final long serialVersionUID = 1;
 
-        final int code;
+        public final int code;
 
         public Refused(int code, String why) {
             super(why, null, false, false);
             this.code = code;
         }
 
-        String why() {
+        public String why() {
             return String.valueOf(getMessage());
         }
     }

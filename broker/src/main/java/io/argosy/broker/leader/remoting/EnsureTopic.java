@@ -2,23 +2,21 @@ package io.argosy.broker.leader.remoting;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.Done;
 import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.TopicCreator;
 import io.argosy.broker.leader.core.Proposals.Outcome;
 import io.argosy.broker.leader.publish.TopicDoor;
-import io.argosy.broker.protocol.rocketmq.LeaderCall;
-import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v1.EnsureTopicRequest;
-import io.argosy.proto.v1.EnsureTopicResponse;
 import io.argosy.wire.name.ResourceNames;
-import io.argosy.wire.protocol.Statuses;
 
 /**
- * EnsureTopic at the leader: creates a topic under the conditions of a first send, but with the number of queues that
+ * Creates a topic under the conditions of a first send, but with the number of queues that
  * the producer asks for. It never changes an existing topic.
  */
-public final class EnsureTopic implements LeaderCall.OfRequest<EnsureTopicRequest> {
+public final class EnsureTopic implements TopicCreator {
 
     /** All topics of a broker group share one queue limit, so only operators can create larger topics. */
     static final int QUEUES_MAX = 64;
@@ -30,9 +28,7 @@ public final class EnsureTopic implements LeaderCall.OfRequest<EnsureTopicReques
     }
 
     @Override
-    public void handle(CallContext context, EnsureTopicRequest request, ResponseSink sink) {
-        String name = request.getTopic().getName();
-        int queueCount = request.getQueueCount();
+    public void ensure(CallContext context, String name, int queueCount, Completion<Done> completion) {
         if (queueCount < 1 || queueCount > QUEUES_MAX) {
             throw new BrokerError(
                     ErrorCode.BAD_REQUEST, "a producer can create a topic with 1 to " + QUEUES_MAX + " queues");
@@ -42,18 +38,14 @@ public final class EnsureTopic implements LeaderCall.OfRequest<EnsureTopicReques
         }
         topics.find(context, name, TopicType.NORMAL, queueCount, outcome -> {
             if (!(outcome instanceof Outcome.Done<TopicView> found)) {
-                outcome.end(sink);
+                outcome.end(completion);
             } else if (found.result().queueCount() != queueCount) {
-                sink.reject(
+                completion.reject(
                         ErrorCode.BAD_REQUEST,
                         "topic " + name + " already exists with "
                                 + found.result().queueCount() + " queues, and a producer cannot change that");
             } else {
-                sink.next(EnsureTopicResponse.newBuilder()
-                        .setStatus(Statuses.OK)
-                        .build()
-                        .toByteString());
-                sink.complete();
+                completion.complete(Done.DONE);
             }
         });
     }

@@ -1,8 +1,7 @@
 package io.argosy.broker.leader.remoting;
 
+import io.argosy.broker.api.MessageSelector;
 import io.argosy.proto.v1.FilterSummary;
-import io.argosy.proto.v2.FilterExpression;
-import io.argosy.proto.v2.FilterType;
 import java.util.Arrays;
 import java.util.List;
 
@@ -20,11 +19,11 @@ public final class FilterSummaries {
     private FilterSummaries() {}
 
     /** Tag filters that differ only in order or spacing have equal summaries. */
-    public static FilterSummary of(FilterExpression filter) {
-        if (filter.getType() == FilterType.SQL) {
-            return summary(filter.getExpression().strip(), true).build();
+    public static FilterSummary of(MessageSelector filter) {
+        if (filter.sql()) {
+            return summary(filter.text().strip(), true).build();
         }
-        List<String> tags = Arrays.stream(filter.getExpression().split("\\|\\|", -1))
+        List<String> tags = Arrays.stream(filter.text().split("\\|\\|", -1))
                 .map(String::strip)
                 .filter(tag -> !tag.isEmpty())
                 .distinct()

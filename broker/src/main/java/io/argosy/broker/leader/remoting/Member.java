@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.remoting;
 
+import io.argosy.broker.api.GroupMembers.WatchRequest;
 import io.argosy.proto.v1.ConsumerMode;
-import io.argosy.proto.v1.WatchMembersRequest;
 
 /**
  * One connection of a remoting consumer. A consumer has a connection to each replica.
@@ -13,14 +13,14 @@ import io.argosy.proto.v1.WatchMembersRequest;
 record Member(
         String id, String client, MemberSubscription subscription, ConsumerMode mode, int replicaId, String address) {
 
-    static Member of(String client, WatchMembersRequest request) {
+    static Member of(String client, WatchRequest request) {
         return new Member(
-                request.getMember(),
+                request.member(),
                 client,
                 MemberSubscription.of(request),
-                request.getMode(),
-                request.getReplicaId(),
-                request.getAddress());
+                request.mode(),
+                request.replicaId(),
+                request.address());
     }
 
     /** Returns a member that shared queues with this one under the previous leader, and has not called yet. */

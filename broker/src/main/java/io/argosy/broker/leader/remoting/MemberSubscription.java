@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.remoting;
 
+import io.argosy.broker.api.GroupMembers.WatchRequest;
 import io.argosy.proto.v1.FilterSummary;
-import io.argosy.proto.v1.WatchMembersRequest;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -19,12 +19,12 @@ record MemberSubscription(Map<String, FilterSummary> filters) {
         filters = Map.copyOf(filters);
     }
 
-    static MemberSubscription of(WatchMembersRequest request) {
+    static MemberSubscription of(WatchRequest request) {
         Map<String, FilterSummary> filters = new HashMap<>();
-        for (int i = 0; i < request.getTopicsCount(); i++) {
+        for (int i = 0; i < request.topics().size(); i++) {
             filters.put(
-                    request.getTopics(i).getName(),
-                    i < request.getFiltersCount() ? request.getFilters(i) : FilterSummaries.ALL);
+                    request.topics().get(i),
+                    i < request.filters().size() ? request.filters().get(i) : FilterSummaries.ALL);
         }
         return new MemberSubscription(filters);
     }

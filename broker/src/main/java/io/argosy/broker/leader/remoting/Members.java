@@ -2,17 +2,16 @@ package io.argosy.broker.leader.remoting;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.GroupMembers;
+import io.argosy.broker.api.GroupMembers.WatchRequest;
+import io.argosy.broker.api.GroupMembers.WatchResult;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.core.TopicUse;
-import io.argosy.broker.protocol.rocketmq.LeaderCall;
-import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.proto.v1.SoughtPlaces;
-import io.argosy.proto.v1.WatchMembersRequest;
-import io.argosy.proto.v1.WatchMembersResponse;
 import io.argosy.server.listener.ByteBudget;
-import io.argosy.wire.protocol.Statuses;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,11 +23,11 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * WatchMembers at the leader. Classic consumers share the queues of a topic by themselves, each by the list of all
+ * The members of consumer groups, as the leader knows them. Remoting consumers share the queues of a topic by themselves, each by the list of all
  * members of its {@link MemberSet}: so all of a set must see the same one. A member is alive while a call of it waits here, or did a moment ago. All but
- * {@link #handle} and {@link #reads} runs on the thread of the timers.
+ * {@link #watch} and {@link #reads} runs on the thread of the timers.
  */
-public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> {
+public final class Members implements GroupMembers {
 
     /** Between two calls of a member. */
     static final Duration SILENCE = Duration.ofSeconds(5);
@@ -90,16 +89,17 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
     }
 
     @Override
-    public void handle(CallContext context, WatchMembersRequest request, ResponseSink sink) {
-        handle(context, request, sink, () -> {});
+    public void watch(CallContext context, WatchRequest request, Completion<WatchResult> completion) {
+        watch(context, request, completion, () -> {});
     }
 
     /** @param onAdmitted runs on the thread of the timers before the response, if the caller is admitted as a member */
-    public void handle(CallContext context, WatchMembersRequest request, ResponseSink sink, Runnable onAdmitted) {
-        String group = uses.group(context, request.getGroup().getName());
+    public void watch(
+            CallContext context, WatchRequest request, Completion<WatchResult> completion, Runnable onAdmitted) {
+        String group = uses.group(context, request.group());
         // Other consumers of the group get nothing of these topics meanwhile.
-        request.getTopicsList().forEach(topic -> uses.find(context, TopicUse.Use.SETTLE, topic.getName()));
-        soon(() -> serve(context, group, request, sink, onAdmitted));
+        request.topics().forEach(topic -> uses.find(context, TopicUse.Use.SETTLE, topic));
+        soon(() -> serve(context, group, request, completion, onAdmitted));
     }
 
     /**
@@ -115,50 +115,53 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
     }
 
     private void serve(
-            CallContext context, String name, WatchMembersRequest request, ResponseSink sink, Runnable onAdmitted) {
+            CallContext context,
+            String name,
+            WatchRequest request,
+            Completion<WatchResult> completion,
+            Runnable onAdmitted) {
         followLeadership();
         if (!leading) {
-            sink.notLeader();
+            completion.notLeader();
             return;
         }
         String user = context.identity().user();
-        boolean joins = !request.getMember().isEmpty()
+        boolean joins = !request.member().isEmpty()
                 && Optional.ofNullable(groups.get(name))
-                        .filter(known -> known.places.containsKey(request.getConnection()))
+                        .filter(known -> known.places.containsKey(request.connection()))
                         .isEmpty();
         if (waitingSlots.of(user).isFull() || (joins && connectionSlots.of(user).isFull())) {
-            sink.reject(new BrokerError(
+            completion.reject(new BrokerError(
                     ErrorCode.TOO_MANY_REQUESTS,
                     "the broker group has reached its maximum number of remoting consumers, or this user's share of"
                             + " that number: close some"));
             return;
         }
-        if (request.getMember().isEmpty() && !groups.containsKey(name) && timers.nanoTime() - settledNanos < 0) {
+        if (request.member().isEmpty() && !groups.containsKey(name) && timers.nanoTime() - settledNanos < 0) {
             // A consumer that does not find itself in the list would stop reading; without one it goes on.
-            sink.reject(new BrokerError(
+            completion.reject(new BrokerError(
                     ErrorCode.HA_NOT_AVAILABLE, "the new leader does not know the members yet; try again"));
             return;
         }
         Group group = groups.computeIfAbsent(name, Group::new);
-        if (request.getMember().isEmpty()
+        if (request.member().isEmpty()
                 && group.membership.isDivided()
                 && group.membership.idOf(context.client()).isEmpty()) {
             // The client keeps its queues after an error. With the list of another set, it would drop them.
-            sink.reject(new BrokerError(
+            completion.reject(new BrokerError(
                     ErrorCode.HA_NOT_AVAILABLE, "the consumer has not sent a heartbeat yet; try again"));
             return;
         }
-        if (!request.getMember().isEmpty()) {
+        if (!request.member().isEmpty()) {
             onAdmitted.run();
         }
         Member caller = Member.of(context.client(), request);
         if (timers.nanoTime() - settledNanos < 0) {
-            request.getKnownList().forEach(id -> group.known(user, caller.assumed(id)));
+            request.known().forEach(id -> group.known(user, caller.assumed(id)));
         }
         long leftNanos = context.deadlineNanos() - timers.nanoTime() - ANSWER_MARGIN_NANOS;
-        long waitNanos = Duration.ofMillis(Integer.toUnsignedLong(request.getWaitMillis()))
-                .toNanos();
-        group.ask(user, caller, request, Math.max(0, Math.min(leftNanos, waitNanos)), sink);
+        long waitNanos = request.waitMax().toNanos();
+        group.ask(user, caller, request, Math.max(0, Math.min(leftNanos, waitNanos)), completion);
     }
 
     private void followLeadership() {
@@ -207,16 +210,21 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
         final String caller;
 
         final List<String> known;
-        final ResponseSink sink;
+        final Completion<WatchResult> completion;
         final ByteBudget share;
         Timers.Handle end = () -> {};
 
-        Waiting(String connection, String caller, List<String> known, ResponseSink sink, ByteBudget share) {
+        Waiting(
+                String connection,
+                String caller,
+                List<String> known,
+                Completion<WatchResult> completion,
+                ByteBudget share) {
             this.share = share;
             this.caller = caller;
             this.connection = connection;
             this.known = known;
-            this.sink = sink;
+            this.completion = completion;
         }
     }
 
@@ -253,9 +261,9 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
             }
         }
 
-        void ask(String user, Member caller, WatchMembersRequest request, long waitNanos, ResponseSink sink) {
-            String connection = request.getConnection();
-            if (!request.getMember().isEmpty()) {
+        void ask(String user, Member caller, WatchRequest request, long waitNanos, Completion<WatchResult> completion) {
+            String connection = request.connection();
+            if (!request.member().isEmpty()) {
                 Optional.ofNullable(places.remove(EARLIER + caller.id())).ifPresent(Place::release);
                 Place before = places.put(connection, new Place(connection, caller, connectionSlots.of(user)));
                 if (before != null) {
@@ -264,24 +272,22 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
                 if (before == null || !before.details.equals(caller)) {
                     changed();
                 }
-            } else if (!request.getChangedConnection().isEmpty()) {
+            } else if (!request.changedConnection().isEmpty()) {
                 waiting.stream()
-                        .filter(call -> call.connection.equals(request.getChangedConnection()))
+                        .filter(call -> call.connection.equals(request.changedConnection()))
                         .toList()
                         .forEach(this::answerWaiting);
             }
             String id = caller.id().isEmpty() ? membership.idOf(caller.client()).orElse("") : caller.id();
-            Waiting call = new Waiting(connection, id, request.getKnownList(), sink, waitingSlots.of(user));
-            if (waitNanos == 0
-                    || untold.containsKey(request.getMember())
-                    || !call.known.equals(membership.peersOf(id))) {
+            Waiting call = new Waiting(connection, id, request.known(), completion, waitingSlots.of(user));
+            if (waitNanos == 0 || untold.containsKey(request.member()) || !call.known.equals(membership.peersOf(id))) {
                 answer(call);
                 return;
             }
             waiting.add(call);
             call.share.takeAnyway(1);
             call.end = timers.schedule(waitNanos, () -> answerWaiting(call));
-            sink.onCancel(() -> soon(() -> gone(call)));
+            completion.onCancel(() -> soon(() -> gone(call)));
         }
 
         void sought(SoughtPlaces moved) {
@@ -342,14 +348,9 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
                 place.end.cancel();
                 place.end = timers.schedule(SILENCE.toNanos(), () -> remove(call.connection, place));
             }
-            call.sink.next(WatchMembersResponse.newBuilder()
-                    .setStatus(Statuses.OK)
-                    .addAllMembers(membership.peersOf(call.caller))
-                    .addAllSought(
-                            Optional.ofNullable(untold.remove(memberOf(call))).orElse(List.of()))
-                    .build()
-                    .toByteString());
-            call.sink.complete();
+            List<SoughtPlaces> resets =
+                    Optional.ofNullable(untold.remove(memberOf(call))).orElse(List.of());
+            call.completion.complete(new WatchResult(membership.peersOf(call.caller), resets));
             if (places.isEmpty() && waiting.isEmpty()) {
                 groups.remove(name, this);
             }
@@ -375,7 +376,7 @@ public final class Members implements LeaderCall.OfRequest<WatchMembersRequest> 
             places.clear();
             List<Waiting> calls = List.copyOf(waiting);
             calls.forEach(this::leave);
-            calls.forEach(call -> call.sink.notLeader());
+            calls.forEach(call -> call.completion.notLeader());
         }
     }
 }

@@ -1,10 +1,9 @@
 package io.argosy.broker.leader.remoting;
 
+import io.argosy.broker.api.MessageSelector;
 import io.argosy.broker.state.filter.Filter;
 import io.argosy.broker.state.filter.IllegalFilterException;
 import io.argosy.proto.v1.FilterSummary;
-import io.argosy.proto.v2.FilterExpression;
-import io.argosy.proto.v2.FilterType;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,7 +43,7 @@ final class PeerFilters {
         if (!differ) {
             return own;
         }
-        FilterSummary summary = summaryOf(own);
+        FilterSummary summary = FilterSummaries.of(new MessageSelector(own.isOfSql(), own.expression()));
         if (pushFilters(membership, topic, member -> member.id().equals(id)).noneMatch(summary::equals)) {
             return own; // A pull consumer chooses the filter of each pull.
         }
@@ -71,13 +70,6 @@ final class PeerFilters {
                         !member.mode().getBroadcasting() && !member.mode().getPulling())
                 .flatMap(member ->
                         Stream.ofNullable(member.subscription().filters().get(topic)));
-    }
-
-    private static FilterSummary summaryOf(Filter filter) {
-        return FilterSummaries.of(FilterExpression.newBuilder()
-                .setType(filter.isOfSql() ? FilterType.SQL : FilterType.TAG)
-                .setExpression(filter.expression())
-                .build());
     }
 
     /** Returns nothing for an invalid filter, or for a long one that no pull has contained yet. */

@@ -1,18 +1,16 @@
 package io.argosy.broker.leader.remoting;
 
 import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.ConsumerLocks;
+import io.argosy.broker.api.ConsumerLocks.LockRequest;
+import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.core.TopicUse;
-import io.argosy.broker.protocol.rocketmq.LeaderCall;
-import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v1.ClassicQueue;
-import io.argosy.proto.v1.LockQueuesRequest;
-import io.argosy.proto.v1.LockQueuesResponse;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.wire.name.ResourceNames;
-import io.argosy.wire.protocol.Statuses;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -25,11 +23,11 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * LockQueues at the leader: classic consumers that need order read a queue only while they alone have it. They ask
- * again every 20 s. A new leader knows of no locks; the members of a group have not changed by that, and each asks for
+ * The leader's queue locks. An orderly remoting consumer reads a queue only while it holds its lock, and renews the
+ * lock every 20 s. A new leader knows of no locks; the members of a group have not changed by that, and each asks for
  * its own queues. Each {@link MemberSet} has its own lock on a queue, because the sets read different messages. On the thread of the timers.
  */
-public final class QueueLocks implements LeaderCall.OfRequest<LockQueuesRequest> {
+public final class QueueLocks implements ConsumerLocks {
 
     /** As official servers. */
     static final Duration HELD = Duration.ofSeconds(60);
@@ -42,7 +40,7 @@ public final class QueueLocks implements LeaderCall.OfRequest<LockQueuesRequest>
 
     private static final long SWEEP_NANOS = Duration.ofMinutes(1).toNanos();
 
-    private record Key(String group, String topic, int queueId) {}
+    private record Key(String group, QueueName queue) {}
 
     /** @param set empty if the leader does not know the member */
     private record Owner(String member, Optional<MemberSet> set, long untilNanos, ByteBudget share) {
@@ -75,33 +73,37 @@ public final class QueueLocks implements LeaderCall.OfRequest<LockQueuesRequest>
     }
 
     @Override
-    public void handle(CallContext context, LockQueuesRequest request, ResponseSink sink) {
-        String group = uses.group(context, request.getGroup().getName());
+    public void lock(CallContext context, LockRequest request, Completion<List<Integer>> completion) {
+        String group = uses.group(context, request.group());
         Set<Integer> there = new HashSet<>();
-        for (int i = 0; i < request.getQueuesCount(); i++) {
-            if (isThere(context, group, request.getQueues(i))) {
+        for (int i = 0; i < request.queues().size(); i++) {
+            if (isThere(context, group, request.queues().get(i))) {
                 there.add(i);
             }
         }
         ByteBudget share = slots.of(context.identity().user());
-        Timers.Handle unused = timers.schedule(0, () -> serve(share, group, request, there, sink));
+        Timers.Handle unused = timers.schedule(0, () -> serve(share, group, request, there, completion));
     }
 
     /** Else clients could fill the memory with locks. */
-    private boolean isThere(CallContext context, String group, ClassicQueue queue) {
-        String name = queue.getTopic().getName();
+    private boolean isThere(CallContext context, String group, QueueName queue) {
+        String name = queue.topic();
         Optional<TopicView> topic = uses.find(context, TopicUse.Use.SETTLE, name);
         // Consumers lock the queue for what fails before anything has.
-        return topic.map(found -> found.hasQueue(queue.getQueueId()))
-                .orElse(name.equals(ResourceNames.RETRY_PREFIX + group) && queue.getQueueId() == 0);
+        return topic.map(found -> found.hasQueue(queue.queueId()))
+                .orElse(name.equals(ResourceNames.RETRY_PREFIX + group) && queue.queueId() == 0);
     }
 
     /** @param there numbers of the queues in the request that exist */
     private void serve(
-            ByteBudget share, String group, LockQueuesRequest request, Set<Integer> there, ResponseSink sink) {
+            ByteBudget share,
+            String group,
+            LockRequest request,
+            Set<Integer> there,
+            Completion<List<Integer>> completion) {
         Leadership.View view = leadership.view();
         if (!view.self()) {
-            sink.notLeader();
+            completion.notLeader();
             return;
         }
         long nowNanos = timers.nanoTime();
@@ -115,30 +117,24 @@ public final class QueueLocks implements LeaderCall.OfRequest<LockQueuesRequest>
             releaseEverywhere(expired);
         }
         Owner caller = new Owner(
-                request.getMember(),
-                groups.membership(group).setOf(request.getMember()),
-                nowNanos + HELD.toNanos(),
-                share);
+                request.member(), groups.membership(group).setOf(request.member()), nowNanos + HELD.toNanos(), share);
         // All queues that one request locked have the same owner, which is compared only once.
         IdentityHashMap<Owner, Boolean> excluded = new IdentityHashMap<>();
         Predicate<Owner> excludes = owner -> excluded.computeIfAbsent(owner, caller::excludes);
-        LockQueuesResponse.Builder response = LockQueuesResponse.newBuilder().setStatus(Statuses.OK);
-        for (int i = 0; i < request.getQueuesCount(); i++) {
-            Key key = new Key(
-                    group,
-                    request.getQueues(i).getTopic().getName(),
-                    request.getQueues(i).getQueueId());
+        List<Integer> locked = new ArrayList<>();
+        for (int i = 0; i < request.queues().size(); i++) {
+            Key key = new Key(group, request.queues().get(i));
             List<Owner> holders = new ArrayList<>(owners.getOrDefault(key, List.of()));
             release(holders, expired);
             boolean renews = release(holders, owner -> owner.member.equals(caller.member));
             // A consumer that has a queue keeps it, even if its user's share has shrunk since.
-            if (!request.getUnlock()
+            if (!request.unlock()
                     && there.contains(i)
                     && holders.stream().noneMatch(excludes)
                     && (renews || !share.isFull())) {
                 share.takeAnyway(caller.slots());
                 holders.add(caller);
-                response.addLocked(i);
+                locked.add(i);
             }
             if (holders.isEmpty()) {
                 owners.remove(key);
@@ -146,8 +142,7 @@ public final class QueueLocks implements LeaderCall.OfRequest<LockQueuesRequest>
                 owners.put(key, holders);
             }
         }
-        sink.next(response.build().toByteString());
-        sink.complete();
+        completion.complete(locked);
     }
 
     private void releaseEverywhere(Predicate<Owner> chosen) {

@@ -1,20 +1,19 @@
 package io.argosy.broker.leader.remoting;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.consume.RemotingConsumers;
 import io.argosy.broker.leader.core.Timers;
-import io.argosy.broker.log.RemotingParts;
+import io.argosy.broker.log.EditableMessage;
 import io.argosy.broker.state.filter.Filter;
 import io.argosy.broker.state.group.QueueRef;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.proto.v1.ConsumerMode;
 import io.argosy.proto.v1.FilterSummary;
 import io.argosy.proto.v1.MemberConflict;
-import io.argosy.proto.v2.Message;
 import io.argosy.server.remoting.Properties;
 import io.argosy.server.session.ClientKey;
 import io.argosy.wire.name.Namespaces;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -213,14 +212,12 @@ public final class RemotingGroups implements RemotingConsumers {
             return false;
         }
         try {
-            Message message = Message.parseFrom(stored.bytes().duplicate());
-            String topic = Namespaces.join(
-                    caller.namespace(),
-                    RemotingParts.property(message, Properties.RETRY_TOPIC).orElse(""));
-            String tag = message.getSystemProperties().getTag();
+            EditableMessage message = EditableMessage.parse(stored.bytes().duplicate());
+            String topic = Namespaces.join(caller.namespace(), message.remotingProperty(Properties.RETRY_TOPIC));
+            String tag = message.tag();
             return !own.get().mayMatch(topic, tag)
                     && membership.sets().stream().anyMatch(set -> set.mayMatch(topic, tag));
-        } catch (InvalidProtocolBufferException noRetryOfARemotingConsumer) {
+        } catch (IOException noRetryOfARemotingConsumer) {
             return false;
         }
     }

@@ -1,7 +1,6 @@
 package io.argosy.broker.protocol.remoting;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.argosy.broker.leader.timer.OrphanChecks;
 import io.argosy.broker.state.pending.WaitingBodies;
 import io.argosy.broker.state.pending.WaitingMessage;
 import io.argosy.broker.state.pending.WaitingMessages;
@@ -41,10 +40,11 @@ public final class HalfTickets {
     private static final long PAUSE_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
 
     /** The row budget of one look. The next look continues where this one stopped. */
-    private static final int ROWS_MAX = 10_000;
+    public static final int ROWS_MAX = 10_000;
 
     private static final WaitingMessages.Due FIRST = new WaitingMessages.Due(0, 0);
 
+    private final long ageMillisMin;
     private final int rowsMax;
     private final WaitingMessages waiting;
     private final WaitingBodies bodies;
@@ -66,6 +66,8 @@ public final class HalfTickets {
      * @param background for reading all open transactions; it may refuse
      * @param clock for the age of half messages
      * @param nanoClock monotonic, for the pause between two scans
+     * @param ageMillisMin the age at which a half message gets its first status check
+     * @param rowsMax the row budget of one scan; normally {@link #ROWS_MAX}
      */
     public HalfTickets(
             WaitingMessages waiting,
@@ -74,22 +76,12 @@ public final class HalfTickets {
             Supplier<Namespaces> namespaces,
             Executor background,
             InstantSource clock,
-            LongSupplier nanoClock) {
-        this(waiting, bodies, topics, namespaces, background, clock, nanoClock, ROWS_MAX);
-    }
-
-    HalfTickets(
-            WaitingMessages waiting,
-            WaitingBodies bodies,
-            Topics topics,
-            Supplier<Namespaces> namespaces,
-            Executor background,
-            InstantSource clock,
             LongSupplier nanoClock,
+            long ageMillisMin,
             int rowsMax) {
+        this.ageMillisMin = ageMillisMin;
         this.rowsMax = rowsMax;
-
-        this.waiting = waiting;
+this.waiting = waiting;
         this.bodies = bodies;
         this.topics = topics;
         this.namespaces = namespaces;
@@ -117,7 +109,7 @@ public final class HalfTickets {
     private void look() {
         long beginNanos = nanoClock.getAsLong();
         try {
-            if (scanOn(clock.millis() - OrphanChecks.FIRST_MILLIS + 1)) {
+            if (scanOn(clock.millis() - ageMillisMin + 1)) {
                 open = Map.copyOf(foundInPass);
                 foundInPass.clear();
                 next = FIRST;

@@ -1,7 +1,6 @@
 package io.argosy.broker.protocol.remoting;
 
-import io.argosy.proto.v2.FilterExpression;
-import io.argosy.proto.v2.FilterType;
+import io.argosy.broker.api.MessageSelector;
 import io.argosy.proto.v2.Subscription;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -35,9 +34,9 @@ final class HeartbeatFilters {
     }
 
     /** Returns the SQL filter in the group's most recent subscription. Clients check tag filters themselves. */
-    synchronized Optional<FilterExpression> find(String group, String topic) {
+    synchronized Optional<MessageSelector> find(String group, String topic) {
         return Optional.ofNullable(members.get(group))
                 .flatMap(all -> Sessions.filter(all.get(all.size() - 1).subscription, topic))
-                .filter(filter -> filter.getType() == FilterType.SQL);
+                .filter(MessageSelector::sql);
     }
 }

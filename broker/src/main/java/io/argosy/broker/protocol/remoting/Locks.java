@@ -1,15 +1,12 @@
 package io.argosy.broker.protocol.remoting;
 
-import io.argosy.proto.v1.ClassicGrpc;
-import io.argosy.proto.v1.ClassicQueue;
-import io.argosy.proto.v1.LockQueuesRequest;
-import io.argosy.proto.v2.Code;
+import io.argosy.broker.api.ConsumerLocks.LockRequest;
+import io.argosy.broker.api.QueueName;
 import io.argosy.server.remoting.Json;
 import io.argosy.server.remoting.Request;
 import io.argosy.server.remoting.Result;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Collectors;
 
 /** Queues that a classic consumer reads alone, because their messages must be worked on in order. */
@@ -33,25 +30,13 @@ final class Locks {
         String group = body.text("consumerGroup")
                 .orElseThrow(() -> new Result.Refused(Result.ILLEGAL, "the consumerGroup is missing"));
         List<Json> queues = body.objects("mqSet");
-        LockQueuesRequest.Builder lock = LockQueuesRequest.newBuilder()
-                .setGroup(Request.resource(group))
-                .setMember(Sessions.clientName(body, "clientId"))
-                .setUnlock(unlock);
-        for (Json queue : queues) {
-            lock.addQueues(ClassicQueue.newBuilder()
-                    .setTopic(Request.resource(queue.text("topic").orElse("")))
-                    .setQueueId((int) queue.number("queueId")));
-        }
-        request.call(ClassicGrpc.getLockQueuesMethod(), request.clientId(group), lock.build(), PATIENCE, response -> {
-            if (response.getStatus().getCode() != Code.OK) {
-                request.refuse(response.getStatus());
-            } else if (unlock) {
-                request.done(Map.of());
-            } else {
-                request.done(response.getLockedList().stream()
-                        .map(number -> queue(queues.get(number)))
-                        .collect(Collectors.joining(",", "{\"lockOKMQSet\":[", "]}")));
-            }
+        List<QueueName> names = queues.stream()
+                .map(queue -> new QueueName(queue.text("topic").orElse(""), (int) queue.number("queueId")))
+                .toList();
+        LockRequest lock = new LockRequest(group, Sessions.clientName(body, "clientId"), names, unlock);
+        new ApiCall(request, group, PATIENCE).invoke(BrokerApi::lock, lock, locked -> {
+            String held = locked.stream().map(index -> queue(queues.get(index))).collect(Collectors.joining(","));
+            request.done(unlock ? "" : "{\"lockOKMQSet\":[" + held + "]}");
         });
     }
 

@@ -1,9 +1,9 @@
 package io.argosy.broker.protocol.remoting;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.api.Publisher.MessageResult;
 import io.argosy.broker.leader.remoting.TopicNumbers;
 import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.server.remoting.ClassicConnection;
 import io.argosy.server.remoting.EndTransactionHandler;
@@ -13,7 +13,6 @@ import io.argosy.wire.batch.RecallHandles;
 import io.argosy.wire.name.Namespaces;
 import java.net.InetSocketAddress;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -110,16 +109,12 @@ final class OffsetIds {
      * The ID of a message that was just sent, unless it is a half message. The leader reports the topic number, because
      * this replica may not yet know a topic that the message has created.
      */
-    Id ofSent(Request request, String topic, int queueId, SendResultEntry entry) {
-        if (!entry.getRecallHandle().isEmpty()) {
-            return ofPending(request, RecallHandles.ticket(entry.getRecallHandle()));
+    Id ofSent(Request request, String topic, int queueId, MessageResult sent) {
+        if (sent.recallHandle().isPresent()) {
+            return ofPending(request, RecallHandles.ticket(sent.recallHandle().get()));
         }
-        List<Long> told =
-                entry.getUnknownFields().getField(StoredForm.OWN_FIELD).getVarintList();
-        int topicNumber = told.size() < 2 ? TopicNumbers.UNKNOWN : told.get(1).intValue();
-        return new Id(
-                host(request),
-                issuedPosition(topicNumber, new Place(StoredForm.isRetry(topic), queueId, entry.getOffset())));
+        Place place = new Place(StoredForm.isRetry(topic), queueId, sent.offset());
+        return new Id(host(request), issuedPosition(sent.topicNumber(), place));
     }
 
     /** The ID of a delayed or half message. It finds no message. */

@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.remoting;
 
-import io.argosy.proto.v2.Status;
+import io.argosy.broker.api.BrokerError;
 import java.util.List;
 import java.util.Optional;
 
@@ -14,10 +14,10 @@ public interface ProducerGate {
      * @param user empty for a client without a valid key
      * @param topic the full name
      */
-    Optional<Status> sendRejection(String user, String clientId, String address, String topic);
+    Optional<BrokerError> sendRejection(String user, String clientId, String address, String topic);
 
     /** Charges a reply to the quotas of its sender, or returns why the reply is rejected. */
-    Optional<Status> chargeReply(String user, int bytes);
+    Optional<BrokerError> chargeReply(String user, int bytes);
 
     /** Returns the keys that sign reply addresses, oldest first. All brokers of a cluster have the same keys. */
     List<byte[]> replyKeys();

@@ -1,21 +1,19 @@
 package io.argosy.broker.protocol.remoting;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.Duration;
-import com.google.protobuf.Timestamp;
-import com.google.protobuf.UnknownFieldSet.Field;
-import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.FilterExpression;
-import io.argosy.proto.v2.GetOffsetRequest;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.DeliveredMessage;
+import io.argosy.broker.api.Done;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.MessageSelector;
+import io.argosy.broker.api.Offsets.GroupQueue;
+import io.argosy.broker.api.Offsets.OffsetQuery;
+import io.argosy.broker.api.Offsets.Position;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.api.QueueReads.PullMode;
+import io.argosy.broker.api.QueueReads.PullRequest;
+import io.argosy.broker.api.QueueReads.PullResult;
 import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.MessageQueue;
-import io.argosy.proto.v2.MessagingServiceGrpc;
-import io.argosy.proto.v2.PullMessageRequest;
-import io.argosy.proto.v2.PullMessageResponse;
-import io.argosy.proto.v2.QueryOffsetPolicy;
-import io.argosy.proto.v2.QueryOffsetRequest;
-import io.argosy.proto.v2.Status;
-import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.server.remoting.ClassicConnection;
 import io.argosy.server.remoting.GoClient;
 import io.argosy.server.remoting.Json;
@@ -23,16 +21,18 @@ import io.argosy.server.remoting.Request;
 import io.argosy.server.remoting.Result;
 import io.argosy.server.remoting.Routes;
 import io.argosy.wire.name.ResourceNames;
-import io.argosy.wire.protocol.Statuses;
 import io.argosy.wire.route.RouteSource;
 import io.argosy.wire.route.RouteSource.Replica;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,10 +42,10 @@ final class Pulling {
 
     private static final Logger log = LoggerFactory.getLogger(Pulling.class);
 
-    private static final java.time.Duration PATIENCE = java.time.Duration.ofSeconds(5);
+    private static final Duration PATIENCE = Duration.ofSeconds(5);
 
     /** The C++ client waits for 5 s, and then starts at the end of the queue, so the failure must reach it earlier. */
-    private static final java.time.Duration OFFSET_QUERY_TIMEOUT = java.time.Duration.ofSeconds(4);
+    private static final Duration OFFSET_QUERY_TIMEOUT = Duration.ofSeconds(4);
 
     /** Clients ask for 15 s. */
     private static final long WAIT_MILLIS_MAX = TimeUnit.MINUTES.toMillis(10);
@@ -115,28 +115,24 @@ final class Pulling {
                     () -> answer(request, Result.NOTHING_YET, topic, queueId, offset, ByteString.EMPTY));
             return;
         }
-        PullMessageRequest pull = PullMessageRequest.newBuilder()
-                .setGroup(Request.resource(group))
-                .setMessageQueue(queue(topic, queueId))
-                .setOffset(offset)
-                .setBatchSize((int) Math.max(1, request.numberOr("maxMsgNums", 32)))
-                .setFilterExpression(filter(request, flag, group, topic))
-                .setLongPollingTimeout(Duration.newBuilder()
-                        .setSeconds(waitMillis / 1000)
-                        .setNanos((int) (waitMillis % 1000) * 1_000_000))
-                .setUnknownFields(StoredForm.own(Field.newBuilder().addVarint(1)))
-                .build();
+        int count = (int) Math.max(1, request.numberOr("maxMsgNums", 32));
+        MessageSelector filter = filter(request, flag, group, topic);
+        Duration wait = Duration.ofMillis(waitMillis);
+        PullRequest pull = new PullRequest(
+                group, new QueueName(topic, queueId), offset, filter, count, wait, PullMode.REMOTING_CONSUMER);
         request.whenWritten(request.connection.onLeaving(
                 () -> answer(request, Result.NOTHING_YET, topic, queueId, offset, ByteString.EMPTY)));
         if (request.isAnswered()) {
             return;
         }
-        request.callStreaming(
-                MessagingServiceGrpc.getPullMessageMethod(),
-                request.clientId(group),
-                pull,
-                java.time.Duration.ofMillis(waitMillis).plusSeconds(10),
-                answers -> pulled(request, topic, queueId, offset, answers));
+        read(request, pull, wait.plusSeconds(10), result -> pulled(request, topic, queueId, offset, result));
+    }
+
+    /** Pulls messages. A rejection becomes a result with an error. */
+    private static void read(Request request, PullRequest pull, Duration timeout, Consumer<PullResult> action) {
+        Consumer<BrokerError> onError =
+                error -> action.accept(PullResult.empty(error.code(), error.text(), pull.offset()));
+        new ApiCall(request, pull.group(), timeout, onError).invoke(BrokerApi::pull, pull, action);
     }
 
     /**
@@ -155,7 +151,7 @@ final class Pulling {
     }
 
     /** As the client said in its last heartbeat, or says now. */
-    private FilterExpression filter(Request request, int flag, String group, String topic) {
+    private MessageSelector filter(Request request, int flag, String group, String topic) {
         String type = request.textOr("expressionType", "TAG");
         if ((flag & HAS_SUBSCRIPTION) != 0) {
             return Sessions.filter(request.textOr("subscription", "*"), type);
@@ -164,7 +160,7 @@ final class Pulling {
                 .versions(group)
                 .filter(versions -> versions.isOutdated(topic, request.numberOr("subVersion", 0)));
         // Another member may want other tags, and what it does not want would be passed over here.
-        Optional<FilterExpression> known = type.equals(SQL)
+        Optional<MessageSelector> known = type.equals(SQL)
                 ? Sessions.of(request).filter(request, group, topic)
                 : Sessions.of(request).wanted(group, topic);
         if (known.isEmpty() && type.equals(SQL)) {
@@ -177,38 +173,31 @@ final class Pulling {
                     Result.SUBSCRIPTION_OUTDATED, "this server has not yet received the consumer's latest SQL filter");
         }
         // Clients look at tags again by themselves.
-        return known.filter(current -> outdated.isEmpty()).orElseGet(() -> Sessions.filter("*", "TAG"));
+        return known.filter(current -> outdated.isEmpty()).orElse(MessageSelector.ALL);
     }
 
-    private void pulled(Request request, String topic, int queueId, long asked, List<PullMessageResponse> answers) {
-        Status status = Statuses.OK;
-        long next = asked;
+    private void pulled(Request request, String topic, int queueId, long asked, PullResult result) {
+        long next = result.nextOffset();
         List<ByteString> messages = new ArrayList<>();
         OpenBodies bodies = new OpenBodies(request);
-        Optional<Long> full = Optional.empty();
-        for (PullMessageResponse answer : answers) {
-            switch (answer.getContentCase()) {
-                case STATUS -> status = answer.getStatus();
-                case NEXT_OFFSET -> next = answer.getNextOffset();
-                case MESSAGE -> {
-                    Optional<Message> open = full.isPresent() ? Optional.empty() : bodies.open(answer.getMessage());
-                    if (open.isPresent()) {
-                        messages.add(StoredForm.read(open.get(), topic, ids.of(request, topic, open.get())));
-                    } else if (full.isEmpty()) {
-                        full = Optional.of(
-                                answer.getMessage().getSystemProperties().getQueueOffset());
-                    }
-                }
-                case CONTENT_NOT_SET -> {}
+        for (DeliveredMessage delivered : result.messages()) {
+            Optional<Message> open = bodies.open(StoredForm.parse(delivered));
+            if (open.isEmpty()) {
+                next = delivered.facts().queueOffset(); // The response is full.
+                break;
             }
+            messages.add(StoredForm.read(open.get(), topic, ids.of(request, topic, open.get())));
         }
-        if (full.isPresent() && messages.isEmpty()) {
+        if (messages.isEmpty() && !result.messages().isEmpty()) {
             request.answer(Result.BUSY, "the broker's response memory is full, try again");
             return;
         }
-        next = full.orElse(next);
-        switch (status.getCode()) {
-            case OK -> answer(request, Result.DONE, topic, queueId, next, ByteString.copyFrom(messages));
+        if (result.error().isEmpty()) {
+            answer(request, Result.DONE, topic, queueId, next, ByteString.copyFrom(messages));
+            return;
+        }
+        BrokerError error = result.error().get();
+        switch (error.code()) {
             case MESSAGE_NOT_FOUND ->
                 answer(
                         request,
@@ -224,10 +213,10 @@ final class Pulling {
                             StoredForm.isRetry(topic) ? NO_RETRIES_NANOS : ABSENT_NANOS,
                             () -> answer(request, Result.NOTHING_YET, topic, queueId, asked, ByteString.EMPTY));
                 } else {
-                    request.refuse(status);
+                    ApiCall.reject(request, error);
                 }
             }
-            default -> request.refuse(status);
+            default -> ApiCall.reject(request, error);
         }
     }
 
@@ -291,13 +280,6 @@ final class Pulling {
 
     // ---- offsets ----
 
-    private static MessageQueue queue(String topic, int queueId) {
-        return MessageQueue.newBuilder()
-                .setTopic(Request.resource(topic))
-                .setId(queueId)
-                .build();
-    }
-
     /** Where the group goes on: the answer is an offset, or the certainty that there is none. */
     void committed(Request request) {
         pendingCommits.afterCommit(request, () -> readCommitted(request));
@@ -320,7 +302,7 @@ final class Pulling {
      * producer.
      */
     private void first(Request request, String topic, int queueId, boolean neverZero) {
-        query(request, topic, queueId, QueryOffsetPolicy.BEGINNING, 0, first -> {
+        query(request, topic, queueId, Position.BEGINNING, 0, first -> {
             if (first == 0 && !neverZero) {
                 request.done(Map.of("offset", "0"));
             } else {
@@ -331,24 +313,15 @@ final class Pulling {
 
     /** @param answer gets the offset, or -1 if there is none; any problem is a failure of the request */
     private void offset(Request request, String group, String topic, int queueId, LongConsumer answer) {
-        request.call(
-                MessagingServiceGrpc.getGetOffsetMethod(),
-                request.clientId(group),
-                GetOffsetRequest.newBuilder()
-                        .setGroup(Request.resource(group))
-                        .setMessageQueue(queue(topic, queueId))
-                        .setUnknownFields(StoredForm.own(Field.newBuilder().addVarint(1)))
-                        .build(),
-                OFFSET_QUERY_TIMEOUT,
-                response -> {
-                    Status status = response.getStatus();
-                    switch (status.getCode()) {
-                        case OK -> answer.accept(response.getOffset());
-                        case OFFSET_NOT_FOUND -> answer.accept(-1);
-                        case TOPIC_NOT_FOUND -> answer.accept(0); // Its first message will be the first one to read.
-                        default -> request.fail(status.getMessage());
-                    }
-                });
+        Consumer<BrokerError> onError = error -> {
+            switch (error.code()) {
+                case OFFSET_NOT_FOUND -> answer.accept(-1);
+                case TOPIC_NOT_FOUND -> answer.accept(0); // The consumer must read the topic from its first message.
+                default -> request.fail(error.text());
+            }
+        };
+        GroupQueue queue = new GroupQueue(group, new QueueName(topic, queueId), true);
+        new ApiCall(request, group, OFFSET_QUERY_TIMEOUT, onError).invoke(BrokerApi::committed, queue, answer::accept);
     }
 
     void update(Request request) {
@@ -363,42 +336,34 @@ final class Pulling {
     }
 
     private static void update(Request request, String group, String topic, int queueId, long offset, Runnable done) {
-        request.call(
-                MessagingServiceGrpc.getUpdateOffsetMethod(),
-                request.clientId(group),
-                UpdateOffsetRequest.newBuilder()
-                        .setGroup(Request.resource(group))
-                        .setMessageQueue(queue(topic, queueId))
-                        .setOffset(offset)
-                        .setUnknownFields(StoredForm.own(Field.newBuilder().addVarint(1)))
-                        .build(),
-                PATIENCE,
-                response -> {
-                    Status status = response.getStatus();
-                    // Consumers commit in the retry topic of their group before anything has failed.
-                    if (status.getCode() == Code.OK || status.getCode() == Code.TOPIC_NOT_FOUND) {
-                        done.run();
-                    } else {
-                        request.refuse(status);
-                    }
-                });
+        Consumer<BrokerError> onError = error -> {
+            // Consumers commit in the retry topic of their group before anything has failed.
+            if (error.code() == ErrorCode.TOPIC_NOT_FOUND) {
+                done.run();
+            } else {
+                ApiCall.reject(request, error);
+            }
+        };
+        GroupQueue queue = new GroupQueue(group, new QueueName(topic, queueId), true);
+        ApiCall.Method<Long, Done> commit = (api, context, next, stored) -> api.commit(context, queue, next, stored);
+        new ApiCall(request, group, PATIENCE, onError).invoke(commit, offset, stored -> done.run());
     }
 
     void byTime(Request request) {
-        place(request, QueryOffsetPolicy.TIMESTAMP, request.number("timestamp"));
+        place(request, Position.TIMESTAMP, request.number("timestamp"));
     }
 
     /** Responds with the maximum offset of a queue, except for {@link AddedQueues}. */
     void newest(Request request) {
         boolean added = Sessions.of(request).isAddedQueue(request.text("topic"), (int) request.number("queueId"));
-        place(request, added ? QueryOffsetPolicy.BEGINNING : QueryOffsetPolicy.END, 0);
+        place(request, added ? Position.BEGINNING : Position.END, 0);
     }
 
     void oldest(Request request) {
-        place(request, QueryOffsetPolicy.BEGINNING, 0);
+        place(request, Position.BEGINNING, 0);
     }
 
-    private static void place(Request request, QueryOffsetPolicy policy, long millis) {
+    private static void place(Request request, Position policy, long millis) {
         query(
                 request,
                 request.text("topic"),
@@ -409,102 +374,67 @@ final class Pulling {
     }
 
     private static void query(
-            Request request, String topic, int queueId, QueryOffsetPolicy policy, long millis, LongConsumer answer) {
-        QueryOffsetRequest.Builder query = QueryOffsetRequest.newBuilder()
-                .setMessageQueue(queue(topic, queueId))
-                .setQueryOffsetPolicy(policy);
-        if (policy == QueryOffsetPolicy.TIMESTAMP) {
-            query.setTimestamp(Timestamp.newBuilder()
-                    .setSeconds(Math.floorDiv(millis, 1000))
-                    .setNanos((int) Math.floorMod(millis, 1000L) * 1_000_000));
-        }
-        request.call(
-                MessagingServiceGrpc.getQueryOffsetMethod(),
-                request.clientId(request.textOr("consumerGroup", "")),
-                query.build(),
-                PATIENCE,
-                response -> {
-                    Status status = response.getStatus();
-                    if (status.getCode() == Code.OK || status.getCode() == Code.TOPIC_NOT_FOUND) {
-                        answer.accept(response.getOffset());
-                    } else {
-                        request.fail(status.getMessage());
-                    }
-                });
+            Request request, String topic, int queueId, Position policy, long millis, LongConsumer answer) {
+        OptionalLong time = policy == Position.TIMESTAMP ? OptionalLong.of(millis) : OptionalLong.empty();
+        OffsetQuery query = new OffsetQuery(new QueueName(topic, queueId), policy, time);
+        Consumer<BrokerError> onError = error -> {
+            if (error.code() == ErrorCode.TOPIC_NOT_FOUND) {
+                answer.accept(0);
+            } else {
+                request.fail(error.text());
+            }
+        };
+        new ApiCall(request, request.textOr("consumerGroup", ""), PATIENCE, onError)
+                .invoke(BrokerApi::find, query, answer::accept);
     }
 
-    /** When the oldest message of a queue was stored; -1 if there is none. */
+    /** Responds with the store time of the oldest message of a queue, or with -1 if the queue is empty. */
     void oldestTime(Request request) {
+        String group = request.textOr("consumerGroup", TOOLS);
         String topic = request.text("topic");
         int queueId = (int) request.number("queueId");
+        Consumer<Optional<Message>> respond = found -> {
+            long millis = found.map(message ->
+                            StoredForm.millis(message.getSystemProperties().getStoreTimestamp()))
+                    .orElse(-1L);
+            request.done(Map.of("timestamp", Long.toString(millis)));
+        };
         query(
                 request,
                 topic,
                 queueId,
-                QueryOffsetPolicy.BEGINNING,
+                Position.BEGINNING,
                 0,
-                first -> one(
-                        request,
-                        request.textOr("consumerGroup", TOOLS),
-                        topic,
-                        new Place(false, queueId, first),
-                        found -> request.done(Map.of(
-                                "timestamp",
-                                Long.toString(found.map(message ->
-                                                message.getSystemProperties().getStoreTimestamp())
-                                        .map(stored -> stored.getSeconds() * 1000 + stored.getNanos() / 1_000_000)
-                                        .orElse(-1L))))));
+                first -> one(request, group, topic, new Place(false, queueId, first), respond));
     }
 
     /** Reads one message. */
-    static void one(
-            Request request,
-            String group,
-            String topic,
-            Place place,
-            java.util.function.Consumer<Optional<Message>> answer) {
-        request.callStreaming(
-                MessagingServiceGrpc.getPullMessageMethod(),
-                request.clientId(group),
-                PullMessageRequest.newBuilder()
-                        .setGroup(Request.resource(group))
-                        .setMessageQueue(queue(topic, place.queueId()))
-                        .setOffset(place.offset())
-                        .setBatchSize(1)
-                        .setFilterExpression(Sessions.filter("*", "TAG"))
-                        .setLongPollingTimeout(Duration.getDefaultInstance())
-                        .build(),
+    static void one(Request request, String group, String topic, Place place, Consumer<Optional<Message>> answer) {
+        PullRequest pull = lookup(group, new QueueName(topic, place.queueId()), place.offset(), MessageSelector.ALL);
+        read(
+                request,
+                pull,
                 PATIENCE,
-                answers -> answer.accept(answers.stream()
-                        .filter(PullMessageResponse::hasMessage)
-                        .map(PullMessageResponse::getMessage)
-                        .findFirst()));
+                result -> answer.accept(result.messages().stream().findFirst().map(StoredForm::parse)));
     }
 
-    /** Whether the server understands a filter, before the consumer begins with it. */
+    private static PullRequest lookup(String group, QueueName queue, long offset, MessageSelector filter) {
+        return new PullRequest(group, queue, offset, filter, 1, Duration.ZERO, PullMode.LOOKUP);
+    }
+
+    /** Validates a filter before the consumer starts to use it. */
     void check(Request request) {
-        Json said = request.body().object("subscriptionData");
+        Json subscription = request.body().object("subscriptionData");
         String group = request.body().text("group").orElse("");
-        String topic = said.text("topic").orElse("");
-        PullMessageRequest pull = PullMessageRequest.newBuilder()
-                .setGroup(Request.resource(group))
-                .setMessageQueue(queue(topic, 0))
-                .setBatchSize(1)
-                .setFilterExpression(Sessions.filter(said))
-                .setLongPollingTimeout(Duration.getDefaultInstance())
-                .build();
-        request.callStreaming(
-                MessagingServiceGrpc.getPullMessageMethod(), request.clientId(group), pull, PATIENCE, answers -> {
-                    Status status = answers.stream()
-                            .filter(PullMessageResponse::hasStatus)
-                            .map(PullMessageResponse::getStatus)
-                            .findFirst()
-                            .orElse(Statuses.OK);
-                    if (status.getCode() == Code.ILLEGAL_FILTER_EXPRESSION) {
-                        request.answer(Result.ILLEGAL_FILTER, status.getMessage());
-                    } else {
-                        request.done(Map.of());
-                    }
-                });
+        QueueName queue = new QueueName(subscription.text("topic").orElse(""), 0);
+        read(
+                request,
+                lookup(group, queue, 0, Sessions.filter(subscription)),
+                PATIENCE,
+                result -> result.error()
+                        .filter(error -> error.code() == ErrorCode.ILLEGAL_FILTER_EXPRESSION)
+                        .ifPresentOrElse(
+                                error -> request.answer(Result.ILLEGAL_FILTER, error.text()),
+                                () -> request.done(Map.of())));
     }
 }

@@ -53,7 +53,8 @@ public final class RemotingHandlers {
     private final Supplier<Namespaces> namespaces;
     private final ClassicClients protocol;
 
-    public RemotingHandlers(ClassicClients.Parts server, Parts parts) {
+    /** @param api returns the broker API for a request */
+    public RemotingHandlers(ClassicClients.Parts server, Parts parts, Function<Request, BrokerApi> api) {
         RouteSource routes = server.routes();
         ClassicKeys keys = server.keys();
         InstantSource clock = server.clock();
@@ -120,7 +121,7 @@ public final class RemotingHandlers {
         handlers.put(RequestCode.RESET_OFFSETS, changes::seek);
 
         Function<ClassicConnection, ClientState> states =
-                connection -> new Sessions(connection, parts.self, routes, clients, tools, clock);
+                connection -> new Sessions(connection, api, parts.self, routes, clients, tools, clock);
         protocol = new ClassicClients(
                 server,
                 Optional.of(

@@ -2,22 +2,19 @@ package io.argosy.broker.protocol.remoting;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.access.ClientRights;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.quota.Direction;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.leader.quota.UserQuotas;
-import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
-import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.Status;
 import io.argosy.wire.access.Identity;
 import io.argosy.wire.access.Right.Action;
 import io.argosy.wire.access.Right.Resource;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.name.ResourceNames;
-import io.argosy.wire.protocol.Statuses;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -46,17 +43,17 @@ public final class RemotingProducerGate implements ProducerGate {
     }
 
     @Override
-    public Optional<Status> sendRejection(String user, String clientId, String address, String topic) {
+    public Optional<BrokerError> sendRejection(String user, String clientId, String address, String topic) {
         Optional<String> illegalName = ResourceNames.topicProblem(topic);
         if (illegalName.isPresent()) {
-            return Optional.of(Statuses.of(Code.ILLEGAL_TOPIC, illegalName.get()));
+            return Optional.of(new BrokerError(ErrorCode.ILLEGAL_TOPIC, illegalName.get()));
         }
         // The second check records the missing permission. The leader records it for a send that is let through.
         if (!rights.mayWrite(user, topic)) {
             try {
                 rights.require(new Producer(clientId, identity(user), address), Action.PUBLISH, Resource.TOPIC, topic);
             } catch (BrokerError refusal) {
-                return Optional.of(status(refusal));
+                return Optional.of(refusal);
             }
         }
         return quotaOf(user).flatMap(quota -> exhausted(quota));
@@ -64,9 +61,9 @@ public final class RemotingProducerGate implements ProducerGate {
 
     /** A reply does not reach the leader, so each replica applies the quota to the replies that it receives. */
     @Override
-    public Optional<Status> chargeReply(String user, int bytes) {
+    public Optional<BrokerError> chargeReply(String user, int bytes) {
         return quotaOf(user).flatMap(quota -> {
-            Optional<Status> rejection = exhausted(quota);
+            Optional<BrokerError> rejection = exhausted(quota);
             if (rejection.isEmpty()) {
                 quota.take(Direction.IN, 1, bytes, timers.nanoTime());
             }
@@ -88,17 +85,13 @@ public final class RemotingProducerGate implements ProducerGate {
         return quotas.of(() -> identity(user));
     }
 
-    private Optional<Status> exhausted(UserQuota quota) {
+    private Optional<BrokerError> exhausted(UserQuota quota) {
         return quota.usedUp(Direction.IN, timers.nanoTime())
                 .filter(usedUp -> usedUp.nanos() > SEND_WAIT_NANOS_MAX)
-                .map(usedUp -> status(quota.refuse(usedUp.quota())));
+                .map(usedUp -> quota.refuse(usedUp.quota()));
     }
 
     private static Identity identity(String user) {
         return user.isEmpty() ? Identity.NONE : new Identity(user, "");
-    }
-
-    private static Status status(BrokerError refusal) {
-        return ErrorStatuses.of(refusal);
     }
 }

@@ -1,10 +1,10 @@
 package io.argosy.broker.protocol.remoting;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.log.RemotingParts;
 import io.argosy.proto.v1.ClassicPart;
 import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.Status;
 import io.argosy.server.remoting.ClassicConnection;
 import io.argosy.server.remoting.Properties;
 import io.argosy.server.remoting.ReplyTopics;
@@ -52,10 +52,10 @@ final class Replies {
             throw new Result.Refused(
                     Result.BUSY, "the client " + to.name() + " has not read earlier responses, send again");
         }
-        Optional<Status> rejection =
+        Optional<BrokerError> rejection =
                 gate.chargeReply(request.user, request.frame.body().size() + properties.length());
         if (rejection.isPresent()) {
-            request.refuse(rejection.get());
+            ApiCall.rejectLocally(request, rejection.get());
             return;
         }
         // With them the client that asked could send this frame again, in the name of the other one.

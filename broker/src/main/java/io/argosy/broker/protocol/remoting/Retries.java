@@ -1,28 +1,27 @@
 package io.argosy.broker.protocol.remoting;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnknownFieldSet.Field;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.DeadLetterCopies.CopyRequest;
+import io.argosy.broker.api.QueueName;
 import io.argosy.broker.log.RemotingParts;
-import io.argosy.proto.v1.BuryCopyRequest;
-import io.argosy.proto.v1.ClassicGrpc;
 import io.argosy.proto.v1.ClassicPart;
 import io.argosy.proto.v1.ClassicProperty;
-import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
-import io.argosy.proto.v2.MessagingServiceGrpc;
-import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.server.remoting.Properties;
 import io.argosy.server.remoting.Request;
 import io.argosy.server.remoting.Result;
 import io.argosy.wire.name.AttributeRules;
 import io.argosy.wire.name.ResourceNames;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -138,19 +137,14 @@ final class Retries {
                 ? StoredForm.levelMillis(level)
                 : rules.flatMap(known -> known.delayMillis(own.getReconsumeTimes()))
                         .orElse(StoredForm.levelMillis(FIRST_LEVEL + own.getReconsumeTimes()));
-        SendMessageRequest send = SendMessageRequest.newBuilder()
-                .addMessages(copy(message, ResourceNames.RETRY_PREFIX + group, part, delayMillis))
-                .setUnknownFields(StoredForm.own(Field.newBuilder().addFixed64(senders.getAsLong())))
-                .build();
-        request.call(MessagingServiceGrpc.getSendMessageMethod(), request.clientId(group), send, PATIENCE, response -> {
-            // A call that was refused as a whole has no entries.
-            if (response.getEntriesCount() == 1
-                    && response.getEntries(0).getStatus().getCode() == Code.OK) {
-                request.done(Map.of());
-            } else {
-                request.refuse(response.getStatus());
-            }
-        });
+        SendRequestBuilder send = new SendRequestBuilder();
+        send.add(copy(message, ResourceNames.RETRY_PREFIX + group, part, delayMillis));
+        ApiCall call = new ApiCall(request, group, PATIENCE);
+        call.invoke(
+                BrokerApi::send,
+                send.build(senders.getAsLong()),
+                result ->
+                        result.messages().get(0).error().ifPresentOrElse(call.onError(), () -> request.done(Map.of())));
     }
 
     /**
@@ -212,27 +206,15 @@ final class Retries {
         String origin = RemotingParts.property(message, Properties.RETRY_TOPIC).orElse(topic);
         // The client reads the response to a copy that it sent as that to a message.
         String offsetId = ids.ofPending(request, 0).text();
-        BuryCopyRequest bury = BuryCopyRequest.newBuilder()
-                .setGroup(Request.resource(group))
-                .setTopic(Request.resource(topic))
-                .setNamedOrigin(Request.resource(origin))
-                .setQueueId(part.getOriginQueueId())
-                .setOffset(part.getOriginOffset())
-                .setMessage(message.toByteString())
-                .setAttempts(attempts)
-                .setReason(reason)
-                .setSender(senders.getAsLong())
-                .build();
-        request.call(
-                ClassicGrpc.getBuryCopyMethod(),
-                request.clientId(group),
-                bury,
-                PATIENCE,
-                response -> request.answer(
-                        Result.of(response.getStatus()),
-                        response.getStatus().getMessage(),
-                        Map.of("msgId", offsetId, "queueId", "0", "queueOffset", "0"),
-                        ByteString.EMPTY));
+        Map<String, String> fields = Map.of("msgId", offsetId, "queueId", "0", "queueOffset", "0");
+        QueueName source = new QueueName(topic, part.getOriginQueueId());
+        ByteBuffer bytes = ByteBuffer.wrap(message.toByteArray());
+        CopyRequest copy = new CopyRequest(
+                group, source, part.getOriginOffset(), origin, bytes, attempts, reason, senders.getAsLong());
+        Consumer<BrokerError> onError =
+                error -> request.answer(ApiCall.responseCode(error), error.text(), fields, ByteString.EMPTY);
+        new ApiCall(request, group, PATIENCE, onError)
+                .invoke(BrokerApi::copy, copy, done -> request.answer(Result.DONE, "OK", fields, ByteString.EMPTY));
     }
 
     /**

@@ -1,21 +1,19 @@
 package io.argosy.broker.protocol.remoting;
 
-import com.google.protobuf.UnknownFieldSet.Field;
+import io.argosy.broker.api.Publisher.QueueSelection;
+import io.argosy.broker.api.Publisher.SendRequest;
 import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.server.listener.ClientPort;
 import io.argosy.server.remoting.Result;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Collects the messages of one frame for SendMessage. All messages but the first are kept serialized, because a small
- * message takes several times its size as objects.
- */
+/** Collects the messages of one frame in serialized form, because a small message takes several times its size as objects. */
 final class SendRequestBuilder {
 
     private final List<String> ids = new ArrayList<>(1);
-    private final Field.Builder serialized = Field.newBuilder();
+    private final List<ByteBuffer> serialized = new ArrayList<>(1);
     private Message first = Message.getDefaultInstance();
     private long bytes;
 
@@ -30,9 +28,8 @@ final class SendRequestBuilder {
         }
         if (ids.isEmpty()) {
             first = message;
-        } else {
-            serialized.addLengthDelimited(message.toByteString());
         }
+        serialized.add(ByteBuffer.wrap(message.toByteArray()));
         ids.add(message.getSystemProperties().getMessageId());
     }
 
@@ -45,13 +42,7 @@ final class SendRequestBuilder {
     }
 
     /** @param sender see {@link Senders} */
-    SendMessageRequest build(long sender) {
-        // On the wire, an unknown field with the number of a known field is that field.
-        return SendMessageRequest.newBuilder()
-                .addMessages(first)
-                .setUnknownFields(StoredForm.own(Field.newBuilder().addFixed64(sender)).toBuilder()
-                        .addField(SendMessageRequest.MESSAGES_FIELD_NUMBER, serialized.build())
-                        .build())
-                .build();
+    SendRequest build(long sender) {
+        return new SendRequest(serialized, sender, QueueSelection.PRODUCER);
     }
 }

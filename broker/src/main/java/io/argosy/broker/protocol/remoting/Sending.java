@@ -1,11 +1,10 @@
 package io.argosy.broker.protocol.remoting;
 
-import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.MessagingServiceGrpc;
-import io.argosy.proto.v2.SendMessageRequest;
-import io.argosy.proto.v2.SendMessageResponse;
-import io.argosy.proto.v2.SendResultEntry;
-import io.argosy.proto.v2.Status;
+import com.google.protobuf.ByteString;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.Publisher.MessageResult;
+import io.argosy.broker.api.Publisher.SendRequest;
 import io.argosy.server.listener.ExpansionLimit;
 import io.argosy.server.remoting.Properties;
 import io.argosy.server.remoting.Request;
@@ -65,13 +64,13 @@ final class Sending {
         String topic = request.text("topic");
         String group = request.text("producerGroup");
         String fullTopic = request.full(topic);
-        Optional<Status> rejection = gate.sendRejection(
+        Optional<BrokerError> rejection = gate.sendRejection(
                 request.user,
                 request.clientId(Sessions.producer(group)),
                 request.connection.client().address(),
                 fullTopic);
         if (rejection.isPresent()) {
-            request.refuse(rejection.get());
+            ApiCall.rejectLocally(request, rejection.get());
             return;
         }
         boolean batch = RequestCode.SEND_BATCH.matches(request.frame)
@@ -109,19 +108,14 @@ final class Sending {
         if (!batch && retries.deadLetterIfExhausted(request, sent, retriesMax, messages.first())) {
             return;
         }
-        SendMessageRequest call = messages.build(
+        SendRequest send = messages.build(
                 (systemFlag & StoredForm.HALF) == 0
                         ? senders.of(messages.ids())
                         : senderOfHalf(group, sent, messages.ids()));
         // The callback must not keep the messages in memory: only the call's request is charged.
-        int count = messages.ids().size();
         int sentQueueId = sent.queueId();
-        request.call(
-                MessagingServiceGrpc.getSendMessageMethod(),
-                request.clientId(Sessions.producer(group)),
-                call,
-                PATIENCE,
-                response -> answer(request, topic, count, sentQueueId, response));
+        new ApiCall(request, Sessions.producer(group), PATIENCE)
+                .invoke(BrokerApi::send, send, result -> answer(request, topic, sentQueueId, result.messages()));
     }
 
     /**
@@ -135,49 +129,35 @@ final class Sending {
                 : senders.of(ids);
     }
 
-    /** A leader of an older program does not tell. */
-    private static int queueId(SendResultEntry entry, int sentQueueId) {
-        List<Long> told =
-                entry.getUnknownFields().getField(StoredForm.OWN_FIELD).getVarintList();
-        return told.isEmpty() ? sentQueueId : told.get(0).intValue();
-    }
-
-    private void answer(Request request, String topic, int count, int sentQueueId, SendMessageResponse response) {
-        for (SendResultEntry entry : response.getEntriesList()) {
-            if (entry.getStatus().getCode() == Code.NOT_FOUND) {
-                // The queue does not exist. A producer with an outdated route retries on another queue after this code.
-                request.answer(Result.ERROR, entry.getStatus().getMessage());
-                return;
-            }
-            if (entry.getStatus().getCode() != Code.OK) {
-                request.refuse(entry.getStatus());
+    private void answer(Request request, String topic, int sentQueueId, List<MessageResult> results) {
+        for (MessageResult result : results) {
+            if (result.error().isPresent()) {
+                BrokerError error = result.error().get();
+                // NOT_FOUND means that the queue does not exist. After ERROR, a producer retries on another queue.
+                request.answer(
+                        error.code() == ErrorCode.NOT_FOUND ? Result.ERROR : ApiCall.responseCode(error), error.text());
                 return;
             }
         }
-        if (response.getEntriesCount() != count) {
-            request.refuse(response.getStatus());
-            return;
-        }
-        SendResultEntry first = response.getEntries(0);
-        int queueId = queueId(first, sentQueueId);
-
+        MessageResult first = results.get(0);
+        int queueId = first.queueId() == BrokerApi.UNKNOWN_QUEUE ? sentQueueId : first.queueId();
         Map<String, String> fields = new HashMap<>();
         fields.put(
                 "msgId",
-                response.getEntriesList().stream()
-                        .map(entry -> ids.ofSent(request, topic, queueId, entry).text())
+                results.stream()
+                        .map(result ->
+                                ids.ofSent(request, topic, queueId, result).text())
                         .collect(Collectors.joining(",")));
         fields.put("queueId", Integer.toString(queueId));
-        fields.put("queueOffset", Long.toString(first.getOffset()));
-        Transactions.halfMessage(first.getTransactionId()).ifPresent(half -> {
+        fields.put("queueOffset", Long.toString(first.offset()));
+        first.transactionId().flatMap(Transactions::halfMessage).ifPresent(half -> {
             // Both come back when the transaction ends.
             fields.put("msgId", ids.ofPending(request, half.ticket()).text());
             fields.put("queueOffset", Long.toString(half.topicId()));
         });
-        fields.put("transactionId", first.getMessageId());
-        if (!first.getRecallHandle().isEmpty()) {
-            fields.put("recallHandle", first.getRecallHandle());
-        }
+        fields.put(
+                "transactionId", ByteString.copyFrom(first.messageId().slice()).toStringUtf8());
+        first.recallHandle().ifPresent(handle -> fields.put("recallHandle", handle));
         fields.put(Properties.REGION, "DefaultRegion");
         fields.put(Properties.TRACE, "false");
         request.done(fields);

@@ -2,11 +2,13 @@ package io.argosy.broker.protocol.remoting;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.GroupMembers.WatchRequest;
+import io.argosy.broker.api.MessageSelector;
 import io.argosy.broker.leader.remoting.FilterSummaries;
-import io.argosy.proto.v1.ClassicGrpc;
 import io.argosy.proto.v1.ConsumerMode;
+import io.argosy.proto.v1.FilterSummary;
 import io.argosy.proto.v1.SoughtPlaces;
-import io.argosy.proto.v1.WatchMembersRequest;
 import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.FilterExpression;
@@ -15,7 +17,6 @@ import io.argosy.proto.v2.HeartbeatRequest;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.NotifyClientTerminationRequest;
 import io.argosy.proto.v2.Publishing;
-import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.RetryPolicy;
 import io.argosy.proto.v2.Settings;
 import io.argosy.proto.v2.Status;
@@ -48,8 +49,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.ToIntFunction;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -83,6 +84,7 @@ final class Sessions implements ClientState {
     private static final long RESET_NANOS = TimeUnit.SECONDS.toNanos(11);
 
     final ClassicConnection connection;
+    final Function<Request, BrokerApi> api;
     final Guests guests = new Guests();
 
     private final int replicaId;
@@ -104,12 +106,14 @@ final class Sessions implements ClientState {
 
     Sessions(
             ClassicConnection connection,
+            Function<Request, BrokerApi> api,
             int replicaId,
             RouteSource routes,
             ConnectedClients clients,
             Tools tools,
             InstantSource clock) {
         this.connection = connection;
+        this.api = api;
         this.replicaId = replicaId;
         this.routes = routes;
         this.clients = clients;
@@ -205,8 +209,8 @@ final class Sessions implements ClientState {
         whole = Optional.of(now);
         clients.byName.put(now, this);
         AtomicInteger left = new AtomicInteger(settings.size());
-        Queue<Status> problems = new ConcurrentLinkedQueue<>();
-        Consumer<Optional<Status>> heard = problem -> {
+        Queue<Result.Refused> problems = new ConcurrentLinkedQueue<>();
+        Consumer<Optional<Result.Refused>> heard = problem -> {
             problem.ifPresent(problems::add);
             if (left.decrementAndGet() > 0) {
                 return;
@@ -214,7 +218,7 @@ final class Sessions implements ClientState {
             if (problems.size() < settings.size()) {
                 request.done(Map.of()); // A group that is refused hears why when it pulls: the others go on.
             } else {
-                request.refuse(problems.element());
+                request.answer(problems.element().code, problems.element().why());
             }
         };
         settings.forEach((group, says) -> {
@@ -225,11 +229,7 @@ final class Sessions implements ClientState {
             Json consumer = consumers.getOrDefault(group, Json.EMPTY);
             session.mode = ConsumerModes.parse(consumer);
             session.addedQueues.heartbeat(
-                    session.mode,
-                    says.getSubscription().getSubscriptionsList().stream()
-                            .map(entry -> entry.getTopic().getName())
-                            .collect(Collectors.toSet()),
-                    queueCounts(request));
+                    session.mode, new HashSet<>(Session.topics(says.getSubscription())), queueCounts(request));
             session.say(request, says, heard);
             // Only now, so that no pull finds the new version together with the old filter.
             session.versions = new SubscriptionVersions(consumer.objects("subscriptionDataSet"));
@@ -283,7 +283,7 @@ final class Sessions implements ClientState {
             if (!StoredForm.isRetry(topic)) {
                 subscription.addSubscriptions(SubscriptionEntry.newBuilder()
                         .setTopic(Request.resource(topic))
-                        .setExpression(filter(entry)));
+                        .setExpression(expression(filter(entry))));
             }
         }
         return Settings.newBuilder()
@@ -293,17 +293,39 @@ final class Sessions implements ClientState {
     }
 
     /** @param entry RocketMQ's {@code SubscriptionData} */
-    static FilterExpression filter(Json entry) {
+    static MessageSelector filter(Json entry) {
         return filter(
                 entry.text("subString").orElse("*"),
                 entry.text("expressionType").orElse("TAG"));
     }
 
-    static FilterExpression filter(String expression, String type) {
+    static MessageSelector filter(String expression, String type) {
+        return new MessageSelector(type.equals("SQL92"), expression.isBlank() ? "*" : expression);
+    }
+
+    static FilterExpression expression(MessageSelector filter) {
         return FilterExpression.newBuilder()
-                .setType(type.equals("SQL92") ? FilterType.SQL : FilterType.TAG)
-                .setExpression(expression.isBlank() ? "*" : expression)
+                .setType(filter.sql() ? FilterType.SQL : FilterType.TAG)
+                .setExpression(filter.text())
                 .build();
+    }
+
+    private static MessageSelector selector(SubscriptionEntry entry) {
+        return new MessageSelector(
+                entry.getExpression().getType() == FilterType.SQL,
+                entry.getExpression().getExpression());
+    }
+
+    private static Optional<Result.Refused> problem(Status status) {
+        return status.getCode() == Code.OK
+                ? Optional.empty()
+                : Optional.of(new Result.Refused(Result.of(status), status.getMessage()));
+    }
+
+    /** Returns the error if it is about a permission. Other errors of the leader do not fail a heartbeat. */
+    private static Optional<Result.Refused> denial(BrokerError error) {
+        return Optional.of(new Result.Refused(ApiCall.responseCode(error), error.text()))
+                .filter(problem -> problem.code == Result.NO_RIGHT);
     }
 
     /** The client closes one of its groups. */
@@ -336,7 +358,7 @@ final class Sessions implements ClientState {
     private static void nothing(String why) {}
 
     /** Hears that a member has joined when all have heard it already. */
-    private static void nobody(Optional<Status> problem) {}
+    private static void nobody(Optional<Result.Refused> problem) {}
 
     private synchronized Session session(String told, String group) {
         return sessions.computeIfAbsent(clientId(told, group), id -> new Session(told, group));
@@ -384,21 +406,21 @@ final class Sessions implements ClientState {
     }
 
     /** What the client reads of the topic for the group. */
-    synchronized Optional<FilterExpression> wanted(String group, String topic) {
+    synchronized Optional<MessageSelector> wanted(String group, String topic) {
         return Optional.ofNullable(sessions.get(clientId(group)))
                 .flatMap(session -> session.said)
                 .flatMap(said -> filter(said.getSubscription(), topic));
     }
 
     /** Returns this client's filter for the topic, or else the SQL filter of another member on this replica. */
-    Optional<FilterExpression> filter(Request request, String group, String topic) {
+    Optional<MessageSelector> filter(Request request, String group, String topic) {
         return wanted(group, topic).or(() -> clients.filters.find(request.full(group), topic));
     }
 
-    static Optional<FilterExpression> filter(Subscription subscription, String topic) {
+    static Optional<MessageSelector> filter(Subscription subscription, String topic) {
         return subscription.getSubscriptionsList().stream()
                 .filter(entry -> entry.getTopic().getName().equals(topic))
-                .map(SubscriptionEntry::getExpression)
+                .map(Sessions::selector)
                 .findFirst();
     }
 
@@ -412,20 +434,8 @@ final class Sessions implements ClientState {
 
     /** Passes on the client IDs of those members, or rejects the request. */
     static void members(Request request, String group, Consumer<List<String>> action) {
-        request.call(
-                ClassicGrpc.getWatchMembersMethod(),
-                request.clientId(group),
-                WatchMembersRequest.newBuilder()
-                        .setGroup(Request.resource(group))
-                        .build(),
-                PATIENCE,
-                response -> {
-                    if (response.getStatus().getCode() == Code.OK) {
-                        action.accept(response.getMembersList());
-                    } else {
-                        request.refuse(response.getStatus());
-                    }
-                });
+        WatchRequest lookup = WatchRequest.lookup(group, List.of(), "");
+        new ApiCall(request, group, PATIENCE).invoke(BrokerApi::watch, lookup, found -> action.accept(found.members()));
     }
 
     /** One group of the client. */
@@ -445,7 +455,7 @@ final class Sessions implements ClientState {
 
         // Guarded by this.
         private Optional<FrameCall> telemetry = Optional.empty();
-        private final Set<Consumer<Optional<Status>>> waiting = new HashSet<>();
+        private final Set<Consumer<Optional<Result.Refused>>> waiting = new HashSet<>();
 
         private boolean watches;
         private Optional<Request> watching = Optional.empty();
@@ -471,7 +481,7 @@ final class Sessions implements ClientState {
             produced.ifPresent(full -> clients.removeProducer(full, Sessions.this));
         }
 
-        void say(Request heartbeat, Settings settings, Consumer<Optional<Status>> heard) {
+        void say(Request heartbeat, Settings settings, Consumer<Optional<Result.Refused>> heard) {
             Request request = heartbeat.apart(Sessions::nothing); // The session keeps it.
             Optional<FrameCall> open;
             boolean known;
@@ -506,24 +516,14 @@ final class Sessions implements ClientState {
          * The watch that waits now has the old subscription: the leader says whether the client has the right to the
          * new one.
          */
-        private void change(Request heartbeat, Subscription subscription, Consumer<Optional<Status>> heard) {
+        private void change(Request heartbeat, Subscription subscription, Consumer<Optional<Result.Refused>> heard) {
             // Whatever else keeps the leader from answering has no part in the heartbeat.
             Request request = heartbeat.apart(why -> heard.accept(Optional.empty()));
-            request.call(
-                    ClassicGrpc.getWatchMembersMethod(),
-                    request.clientId(group),
-                    WatchMembersRequest.newBuilder()
-                            .setGroup(Request.resource(group))
-                            .addAllTopics(topics(subscription))
-                            .setChangedConnection(place)
-                            .build(),
-                    PATIENCE,
-                    response -> {
-                        Status status = response.getStatus();
-                        if (status.getCode() == Code.OK) {
-                            mayWant(request, subscription);
-                        }
-                        heard.accept(Optional.of(status).filter(problem -> Result.of(problem) == Result.NO_RIGHT));
+            WatchRequest lookup = WatchRequest.lookup(group, topics(subscription), place);
+            new ApiCall(request, group, PATIENCE, error -> heard.accept(denial(error)))
+                    .invoke(BrokerApi::watch, lookup, result -> {
+                        mayWant(request, subscription);
+                        heard.accept(Optional.empty());
                     });
         }
 
@@ -544,14 +544,14 @@ final class Sessions implements ClientState {
             filtersOf.ifPresent(full -> clients.filters.remove(full, this));
         }
 
-        private static List<Resource> topics(Subscription subscription) {
+        private static List<String> topics(Subscription subscription) {
             return subscription.getSubscriptionsList().stream()
-                    .map(SubscriptionEntry::getTopic)
+                    .map(entry -> entry.getTopic().getName())
                     .toList();
         }
 
         /** Only then all members see the same list, and a consumer that misses itself reads nothing. */
-        private void join(Request request, Optional<Status> problem, Consumer<Optional<Status>> heard) {
+        private void join(Request request, Optional<Result.Refused> problem, Consumer<Optional<Result.Refused>> heard) {
             if (problem.isEmpty()) {
                 watch(request, heard);
                 return;
@@ -568,7 +568,7 @@ final class Sessions implements ClientState {
          *
          * @param joined hears that all others can see it now, or why it may not join
          */
-        private void watch(Request heartbeat, Consumer<Optional<Status>> joined) {
+        private void watch(Request heartbeat, Consumer<Optional<Result.Refused>> joined) {
             Request request = heartbeat.apart(why -> watchAgain(heartbeat, why, joined));
             List<String> known;
             synchronized (this) {
@@ -579,48 +579,32 @@ final class Sessions implements ClientState {
                 watching = Optional.of(request);
             }
             Subscription subscription = said.orElseThrow().getSubscription();
-            WatchMembersRequest watch = WatchMembersRequest.newBuilder()
-                    .setGroup(Request.resource(group))
-                    .setMember(member)
-                    .setConnection(place)
-                    .addAllKnown(known)
-                    .addAllTopics(topics(subscription))
-                    .addAllFilters(subscription.getSubscriptionsList().stream()
-                            .map(entry -> FilterSummaries.of(entry.getExpression()))
-                            .toList())
-                    .setMode(mode)
-                    .setReplicaId(replicaId)
-                    .setAddress(connection.client().address())
-                    .setWaitMillis((int) WATCH.toMillis())
-                    .build();
-            request.call(
-                    ClassicGrpc.getWatchMembersMethod(),
-                    request.clientId(group),
-                    watch,
-                    WATCH.plus(PATIENCE),
-                    response -> {
-                        if (response.getStatus().getCode() != Code.OK) {
-                            String why = response.getStatus().getMessage();
-                            if (Result.of(response.getStatus()) == Result.NO_RIGHT) {
-                                joined.accept(Optional.of(response.getStatus()));
-                                watchAgain(heartbeat, why, Sessions::nobody);
-                            } else {
-                                request.fail(why);
-                            }
-                            return;
-                        }
-                        mayWant(heartbeat, subscription);
-                        joined.accept(Optional.empty());
-                        List<String> now = response.getMembersList();
-                        synchronized (this) {
-                            members = now;
-                        }
-                        if (!now.equals(known)) {
-                            connection.tell(MEMBERS_CHANGED, Map.of("consumerGroup", group), ByteString.EMPTY);
-                        }
-                        response.getSoughtList().forEach(places -> move(heartbeat, places));
-                        watch(heartbeat, Sessions::nobody);
-                    });
+            List<FilterSummary> filters = subscription.getSubscriptionsList().stream()
+                    .map(entry -> FilterSummaries.of(selector(entry)))
+                    .toList();
+            String address = connection.client().address();
+            WatchRequest watch = new WatchRequest(
+                    group, member, place, known, topics(subscription), filters, mode, replicaId, address, WATCH, "");
+            Consumer<BrokerError> onError = error -> {
+                if (denial(error).isPresent()) {
+                    joined.accept(denial(error));
+                    watchAgain(heartbeat, error.text(), Sessions::nobody);
+                } else {
+                    request.fail(error.text());
+                }
+            };
+            new ApiCall(request, group, WATCH.plus(PATIENCE), onError).invoke(BrokerApi::watch, watch, result -> {
+                mayWant(heartbeat, subscription);
+                joined.accept(Optional.empty());
+                synchronized (this) {
+                    members = result.members();
+                }
+                if (!result.members().equals(known)) {
+                    connection.tell(MEMBERS_CHANGED, Map.of("consumerGroup", group), ByteString.EMPTY);
+                }
+                result.resets().forEach(places -> move(heartbeat, places));
+                watch(heartbeat, Sessions::nobody);
+            });
         }
 
         /** The client stands still for 10 s, and goes on there. */
@@ -639,7 +623,7 @@ final class Sessions implements ClientState {
                     () -> connection.tell(MEMBERS_CHANGED, Map.of("consumerGroup", group), ByteString.EMPTY));
         }
 
-        private void watchAgain(Request request, String why, Consumer<Optional<Status>> joined) {
+        private void watchAgain(Request request, String why, Consumer<Optional<Result.Refused>> joined) {
             log.debug("the members of a group are not known now group={} reason={}", group, why);
             connection.later(AGAIN_NANOS, () -> watch(request, joined));
         }
@@ -654,7 +638,7 @@ final class Sessions implements ClientState {
             return call;
         }
 
-        private void live(Request request, Settings settings, Consumer<Optional<Status>> heard) {
+        private void live(Request request, Settings settings, Consumer<Optional<Result.Refused>> heard) {
             request.call(
                     MessagingServiceGrpc.getHeartbeatMethod(),
                     request.clientId(group),
@@ -663,8 +647,7 @@ final class Sessions implements ClientState {
                             .setGroup(settings.getSubscription().getGroup())
                             .build(),
                     PATIENCE,
-                    response -> heard.accept(
-                            Optional.of(response.getStatus()).filter(status -> status.getCode() != Code.OK)));
+                    response -> heard.accept(problem(response.getStatus())));
         }
 
         @Override
@@ -682,7 +665,7 @@ final class Sessions implements ClientState {
                 heard(Optional.empty());
             } else if (command.getStatus().getCode() != Code.OK
                     && command.getStatus().getCodeValue() != 0) {
-                heard(Optional.of(command.getStatus()));
+                heard(problem(command.getStatus()));
             }
         }
 
@@ -702,8 +685,8 @@ final class Sessions implements ClientState {
                             : delays);
         }
 
-        private void heard(Optional<Status> problem) {
-            List<Consumer<Optional<Status>>> all;
+        private void heard(Optional<Result.Refused> problem) {
+            List<Consumer<Optional<Result.Refused>>> all;
             synchronized (this) {
                 all = new ArrayList<>(waiting);
                 waiting.clear();
@@ -734,7 +717,7 @@ final class Sessions implements ClientState {
                         .toByteString());
                 return;
             }
-            heard(Optional.of(Statuses.of(
+            heard(problem(Statuses.of(
                     Code.HA_NOT_AVAILABLE, "the session ended: " + status.getDescription() + "; try again")));
         }
 

@@ -3,10 +3,10 @@ package io.argosy.broker.protocol.remoting;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Timestamp;
-import com.google.protobuf.UnknownFieldSet;
-import com.google.protobuf.UnknownFieldSet.Field;
 import com.google.protobuf.UnsafeByteOperations;
+import io.argosy.broker.api.DeliveredMessage;
 import io.argosy.broker.log.RemotingParts;
 import io.argosy.proto.v1.ClassicPart;
 import io.argosy.proto.v1.ClassicProperty;
@@ -21,6 +21,7 @@ import io.argosy.server.remoting.Routes;
 import io.argosy.wire.name.AttributeRules;
 import io.argosy.wire.name.RemotingAttributeRules;
 import io.argosy.wire.name.ResourceNames;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -300,6 +301,22 @@ final class StoredForm {
         return UnsafeByteOperations.unsafeWrap(out.flip());
     }
 
+    /** Parses a delivered message, and adds its queue ID, offset and store time. */
+    static Message parse(DeliveredMessage delivered) {
+        CodedInputStream in = UnsafeByteOperations.unsafeWrap(delivered.bytes()).newCodedInput();
+        in.enableAliasing(true); // Avoids a copy of the body.
+        try {
+            Message.Builder message = Message.newBuilder().mergeFrom(in);
+            message.getSystemPropertiesBuilder()
+                    .setQueueId(delivered.facts().queueId())
+                    .setQueueOffset(delivered.facts().queueOffset())
+                    .setStoreTimestamp(timestamp(delivered.facts().storeTimestampMillis()));
+            return message.build();
+        } catch (IOException e) {
+            throw new IllegalStateException("a stored message cannot be parsed", e);
+        }
+    }
+
     /** Encodes a message of a queue with all its properties. */
     static ByteString read(Message message, String topic, OffsetIds.Id id) {
         ClassicPart own = RemotingParts.of(message);
@@ -322,12 +339,5 @@ final class StoredForm {
     /** A retry topic holds messages of others: a consumer that has them calls them by their first topic. */
     static boolean isRetry(String topic) {
         return topic.startsWith(ResourceNames.RETRY_PREFIX);
-    }
-
-    /** Of messages, and of requests to send some. */
-    static final int OWN_FIELD = 1000;
-
-    static UnknownFieldSet own(Field.Builder value) {
-        return UnknownFieldSet.newBuilder().addField(OWN_FIELD, value.build()).build();
     }
 }

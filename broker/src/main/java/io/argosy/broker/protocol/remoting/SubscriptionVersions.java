@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.remoting;
 
 import com.google.protobuf.ByteString;
-import io.argosy.proto.v2.FilterExpression;
+import io.argosy.broker.api.MessageSelector;
 import io.argosy.server.remoting.ClassicConnection;
 import io.argosy.server.remoting.Frame;
 import io.argosy.server.remoting.Json;
@@ -51,7 +51,7 @@ final class SubscriptionVersions {
      * Asks the client for its current subscription, and adopts the version if the filter is unchanged. Clients also
      * raise the version at each rebalance, and their next heartbeat may be 30 seconds away.
      */
-    void refresh(ClassicConnection connection, String group, String topic, FilterExpression known) {
+    void refresh(ClassicConnection connection, String group, String topic, MessageSelector known) {
         if (!connection.takesMore() || !asking.compareAndSet(false, true)) {
             return;
         }

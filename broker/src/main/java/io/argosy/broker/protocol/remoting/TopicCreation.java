@@ -1,9 +1,7 @@
 package io.argosy.broker.protocol.remoting;
 
-import io.argosy.proto.v1.ClassicGrpc;
-import io.argosy.proto.v1.EnsureTopicRequest;
-import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.Status;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Done;
 import io.argosy.server.remoting.Request;
 import io.argosy.server.remoting.Result;
 import java.time.Duration;
@@ -39,24 +37,12 @@ final class TopicCreation {
 
     private static void asProducer(Request request, int queues, String denial) {
         request.onDenied(why -> request.answer(Result.NO_RIGHT, why));
-        request.call(
-                ClassicGrpc.getEnsureTopicMethod(),
-                request.clientId(""),
-                EnsureTopicRequest.newBuilder()
-                        .setTopic(Request.resource(request.text("topic")))
-                        .setQueueCount(queues)
-                        .build(),
-                TIMEOUT,
-                response -> {
-                    Status status = response.getStatus();
-                    if (status.getCode() == Code.OK) {
-                        request.done(Map.of());
-                    } else {
-                        request.answer(
-                                Result.of(status),
-                                status.getMessage() + ". An operator can use 'argosy topic create' or 'argosy topic"
-                                        + " alter'. This client is not an operator: " + denial);
-                    }
-                });
+        Consumer<BrokerError> onError = error -> request.answer(
+                ApiCall.responseCode(error),
+                error.text() + ". An operator can use 'argosy topic create' or 'argosy topic alter'. This client is not"
+                        + " an operator: " + denial);
+        ApiCall.Method<String, Done> ensure = (api, context, topic, done) -> api.ensure(context, topic, queues, done);
+        new ApiCall(request, "", TIMEOUT, onError)
+                .invoke(ensure, request.text("topic"), done -> request.done(Map.of()));
     }
 }

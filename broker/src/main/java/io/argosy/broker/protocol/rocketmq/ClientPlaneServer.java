@@ -149,7 +149,8 @@ public final class ClientPlaneServer implements AutoCloseable {
                 parts.namespaces(),
                 parts.rights(),
                 parts.clock());
-        Optional<RemotingHandlers> classic = parts.classic().map(broker -> new RemotingHandlers(server, broker));
+        Optional<RemotingHandlers> classic =
+                parts.classic().map(broker -> new RemotingHandlers(server, broker, ForwardingBrokerApi::new));
         questions = new ProducerQuestions(
                 classic.map(remoting -> remoting.producers(telemetry)).orElse(telemetry), timers);
         relayService = new RelayService(parts, refused, questions);

@@ -1,32 +1,107 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import io.argosy.broker.api.ConsumerLocks;
+import io.argosy.broker.api.ConsumerLocks.LockRequest;
+import io.argosy.broker.api.DeadLetterCopies;
+import io.argosy.broker.api.DeadLetterCopies.CopyRequest;
+import io.argosy.broker.api.GroupMembers;
+import io.argosy.broker.api.GroupMembers.WatchRequest;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.api.TopicCreator;
 import io.argosy.broker.leader.Leading;
-import io.argosy.broker.leader.consume.Consuming;
-import io.argosy.broker.leader.remoting.Members;
 import io.argosy.broker.protocol.rocketmq.ClientCall.Messages;
 import io.argosy.broker.protocol.rocketmq.ClientCall.WithoutLeader;
+import io.argosy.proto.v1.BuryCopyRequest;
+import io.argosy.proto.v1.BuryCopyResponse;
 import io.argosy.proto.v1.ClassicGrpc;
+import io.argosy.proto.v1.EnsureTopicRequest;
+import io.argosy.proto.v1.EnsureTopicResponse;
+import io.argosy.proto.v1.LockQueuesRequest;
+import io.argosy.proto.v1.LockQueuesResponse;
+import io.argosy.proto.v1.WatchMembersRequest;
+import io.argosy.proto.v1.WatchMembersResponse;
+import io.argosy.proto.v2.Resource;
+import io.argosy.wire.protocol.Statuses;
+import java.time.Duration;
+import java.util.List;
 
-/** The gRPC methods that a replica calls at the leader on behalf of its remoting clients. */
-final class RemotingCalls {
+/**
+ * Decodes the gRPC methods that only {@link ForwardingBrokerApi} calls, on behalf of remoting clients, and passes them to
+ * the leader's implementation of the broker API.
+ */
+public final class RemotingCalls {
 
     private RemotingCalls() {}
 
     static void register(ClientCalls calls, Leading leading) {
-        Consuming consuming = leading.consuming();
-        Members members = leading.members();
-        calls.row(ClassicGrpc.getWatchMembersMethod(), (context, request, sink) -> {
-            String group = request.getGroup().getName();
-            // Members checks the permissions, and throws if one is missing.
-            members.handle(
+        calls.row(ClassicGrpc.getWatchMembersMethod(), watchMembers(leading.members()));
+        calls.row(ClassicGrpc.getLockQueuesMethod(), lockQueues(leading.queueLocks()));
+        calls.row(ClassicGrpc.getEnsureTopicMethod(), ensureTopic(leading.ensureTopic()));
+        calls.row(ClassicGrpc.getBuryCopyMethod(), buryCopy(leading.letters()), Messages.IN, WithoutLeader.REPEAT);
+    }
+
+    /** Returns the handler of WatchMembers. */
+    public static LeaderCall.OfRequest<WatchMembersRequest> watchMembers(GroupMembers members) {
+        return (context, request, sink) -> members.watch(
+                context,
+                new WatchRequest(
+                        request.getGroup().getName(),
+                        request.getMember(),
+                        request.getConnection(),
+                        request.getKnownList(),
+                        request.getTopicsList().stream().map(Resource::getName).toList(),
+                        request.getFiltersList(),
+                        request.getMode(),
+                        request.getReplicaId(),
+                        request.getAddress(),
+                        Duration.ofMillis(Integer.toUnsignedLong(request.getWaitMillis())),
+                        request.getChangedConnection()),
+                sink.unary(result -> WatchMembersResponse.newBuilder()
+                        .setStatus(Statuses.OK)
+                        .addAllMembers(result.members())
+                        .addAllSought(result.resets())
+                        .build()));
+    }
+
+    /** Returns the handler of LockQueues. */
+    public static LeaderCall.OfRequest<LockQueuesRequest> lockQueues(ConsumerLocks locks) {
+        return (context, request, sink) -> {
+            List<QueueName> queues = request.getQueuesList().stream()
+                    .map(queue -> new QueueName(queue.getTopic().getName(), queue.getQueueId()))
+                    .toList();
+            LockRequest lock =
+                    new LockRequest(request.getGroup().getName(), request.getMember(), queues, request.getUnlock());
+            LockQueuesResponse.Builder response =
+                    LockQueuesResponse.newBuilder().setStatus(Statuses.OK);
+            locks.lock(
                     context,
-                    request,
-                    sink,
-                    () -> leading.offsetConsumers().remotingConsumerAdmitted(context, group, request.getMode()));
-            request.getTopicsList().forEach(topic -> consuming.subscribed(group, topic.getName()));
-        });
-        calls.row(ClassicGrpc.getLockQueuesMethod(), leading.queueLocks());
-        calls.row(ClassicGrpc.getEnsureTopicMethod(), leading.ensureTopic());
-        calls.row(ClassicGrpc.getBuryCopyMethod(), leading.letters(), Messages.IN, WithoutLeader.REPEAT);
+                    lock,
+                    sink.unary(locked -> response.addAllLocked(locked).build()));
+        };
+    }
+
+    private static LeaderCall.OfRequest<EnsureTopicRequest> ensureTopic(TopicCreator topics) {
+        EnsureTopicResponse ok =
+                EnsureTopicResponse.newBuilder().setStatus(Statuses.OK).build();
+        return (context, request, sink) ->
+                topics.ensure(context, request.getTopic().getName(), request.getQueueCount(), sink.unary(done -> ok));
+    }
+
+    /** Returns the handler of BuryCopy. */
+    public static LeaderCall.OfRequest<BuryCopyRequest> buryCopy(DeadLetterCopies deadLetters) {
+        BuryCopyResponse ok =
+                BuryCopyResponse.newBuilder().setStatus(Statuses.OK).build();
+        return (context, request, sink) -> deadLetters.copy(
+                context,
+                new CopyRequest(
+                        request.getGroup().getName(),
+                        new QueueName(request.getTopic().getName(), request.getQueueId()),
+                        request.getOffset(),
+                        request.getNamedOrigin().getName(),
+                        request.getMessage().asReadOnlyByteBuffer(),
+                        request.getAttempts(),
+                        request.getReason(),
+                        request.getSender()),
+                sink.unary(done -> ok));
     }
 }

@@ -9,6 +9,7 @@ import io.argosy.broker.leader.core.Access;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.RemotingCalls;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v1.BuryCopyRequest;
@@ -45,7 +46,7 @@ class LettersTest {
                         .toByteString())
                 .build();
         LeaderUnderTest.Answer answer = new LeaderUnderTest.Answer();
-        LeaderCall.reading(BuryCopyRequest.parser(), letters)
+        LeaderCall.reading(BuryCopyRequest.parser(), RemotingCalls.buryCopy(letters))
                 .handle(new CallContext("c", "JAVA", "4", "", "", Long.MAX_VALUE), request.toByteString(), answer);
         return answer.response().orElseThrow().getStatus();
     }

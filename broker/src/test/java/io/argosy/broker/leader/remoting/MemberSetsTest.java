@@ -8,10 +8,12 @@ import com.google.protobuf.Parser;
 import com.google.protobuf.UnknownFieldSet;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.MessageSelector;
 import io.argosy.broker.leader.core.Access;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.RemotingCalls;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.filter.Filter;
 import io.argosy.broker.state.group.QueueRef;
@@ -27,8 +29,6 @@ import io.argosy.proto.v1.LockQueuesResponse;
 import io.argosy.proto.v1.WatchMembersRequest;
 import io.argosy.proto.v1.WatchMembersResponse;
 import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.FilterExpression;
-import io.argosy.proto.v2.FilterType;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SystemProperties;
@@ -93,24 +93,26 @@ final class MemberSetsTest {
         for (String entry : subscription.split(",", -1)) {
             String[] parts = entry.split(":", -1);
             request.addTopics(Resource.newBuilder().setName(parts[0]))
-                    .addFilters(FilterSummaries.of(FilterExpression.newBuilder()
-                            .setType(parts[1].contains("=") ? FilterType.SQL : FilterType.TAG)
-                            .setExpression(parts[1])
-                            .build()));
+                    .addFilters(FilterSummaries.of(new MessageSelector(parts[1].contains("="), parts[1])));
         }
         return request;
     }
 
     private LeaderUnderTest.Answer watch(WatchMembersRequest.Builder request) {
-        return call(request.getMember(), WatchMembersRequest.parser(), members, request.build());
+        return call(
+                request.getMember(),
+                WatchMembersRequest.parser(),
+                RemotingCalls.watchMembers(members),
+                request.build());
     }
 
     private WatchMembersResponse memberList(String member) throws InvalidProtocolBufferException {
         WatchMembersRequest request =
                 WatchMembersRequest.newBuilder().setGroup(GROUP).build();
-        return WatchMembersResponse.parseFrom(call(member, WatchMembersRequest.parser(), members, request)
-                .bytes()
-                .get(0));
+        return WatchMembersResponse.parseFrom(
+                call(member, WatchMembersRequest.parser(), RemotingCalls.watchMembers(members), request)
+                        .bytes()
+                        .get(0));
     }
 
     private String peers(String member) throws InvalidProtocolBufferException {
@@ -395,7 +397,8 @@ final class MemberSetsTest {
                 .addQueues(
                         ClassicQueue.newBuilder().setTopic(Resource.newBuilder().setName("t")))
                 .build();
-        LeaderUnderTest.Answer answer = call(member, LockQueuesRequest.parser(), locks, request);
+        LeaderUnderTest.Answer answer =
+                call(member, LockQueuesRequest.parser(), RemotingCalls.lockQueues(locks), request);
         return LockQueuesResponse.parseFrom(answer.bytes().get(0)).getLockedCount() == 1;
     }
 }

@@ -12,6 +12,7 @@ import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.RemotingCalls;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v1.ClassicQueue;
@@ -92,7 +93,7 @@ final class MembersTest {
     private LeaderUnderTest.Answer watch(String member, String... known) {
         return call(
                 WatchMembersRequest.parser(),
-                members,
+                RemotingCalls.watchMembers(members),
                 WatchMembersRequest.newBuilder()
                         .setGroup(resource("g"))
                         .setMember(member)
@@ -203,7 +204,7 @@ final class MembersTest {
             throws InvalidProtocolBufferException {
         LeaderUnderTest.Answer answer = call(
                 LockQueuesRequest.parser(),
-                locks,
+                RemotingCalls.lockQueues(locks),
                 LockQueuesRequest.newBuilder()
                         .setGroup(resource("g"))
                         .setMember(member)
@@ -219,7 +220,7 @@ final class MembersTest {
     private boolean isAccepted(String group, String member, int waitMillis) throws InvalidProtocolBufferException {
         LeaderUnderTest.Answer answer = call(
                 WatchMembersRequest.parser(),
-                members,
+                RemotingCalls.watchMembers(members),
                 WatchMembersRequest.newBuilder()
                         .setGroup(resource(group))
                         .setMember(member)

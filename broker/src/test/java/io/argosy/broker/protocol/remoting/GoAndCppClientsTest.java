@@ -144,14 +144,14 @@ class GoAndCppClientsTest {
 
         pull("t");
 
-        assertThat(filters).containsExactly(Sessions.filter(SQL, "SQL92"));
+        assertThat(filters).containsExactly(Sessions.expression(Sessions.filter(SQL, "SQL92")));
     }
 
     @Test
     void aPullFromTheRetryTopicNeedsNoHeartbeat() throws IOException {
         pull("%RETRY%g");
 
-        assertThat(filters).containsExactly(Sessions.filter("*", "TAG"));
+        assertThat(filters).containsExactly(Sessions.expression(Sessions.filter("*", "TAG")));
     }
 
     /** After its own timeout of 5 seconds, the C++ client assumes "no offset" and skips to the end of the queue. */

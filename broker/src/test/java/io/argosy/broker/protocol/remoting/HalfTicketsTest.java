@@ -49,8 +49,7 @@ final class HalfTicketsTest {
                 () -> Namespaces.of(List.of("shop")),
                 Runnable::run,
                 () -> leader.clock.instant().plusMillis(clockErrorMillis),
-                () -> nanos,
-                rowsMax);
+                () -> nanos, OrphanChecks.FIRST_MILLIS, rowsMax);
     }
 
     private void advanceToNextCheck() {

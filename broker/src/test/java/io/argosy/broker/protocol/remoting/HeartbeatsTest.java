@@ -3,12 +3,12 @@ package io.argosy.broker.protocol.remoting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.api.MessageSelector;
 import io.argosy.broker.log.RemotingParts;
 import io.argosy.proto.v1.ClassicGrpc;
 import io.argosy.proto.v1.WatchMembersRequest;
 import io.argosy.proto.v1.WatchMembersResponse;
 import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.HeartbeatRequest;
 import io.argosy.proto.v2.HeartbeatResponse;
 import io.argosy.proto.v2.Message;
@@ -175,7 +175,7 @@ class HeartbeatsTest {
     void whatAClientWantsCountsForItsGroupOnlyIfItHasTheRight() throws Exception {
         try (TestDoor.Client client = door.connect()) {
             heartbeat(client, consumer("own", "t", "a = 1"));
-            assertThat(door.clients.filters.find("own", "t").orElseThrow().getExpression())
+            assertThat(door.clients.filters.find("own", "t").orElseThrow().text())
                     .isEqualTo("a = 1");
 
             for (String filter : List.of("a = 1", "a = 1", "a = 2")) {
@@ -184,7 +184,7 @@ class HeartbeatsTest {
             }
 
             heartbeat(client, consumer("own", "t", "a = 3"));
-            assertThat(door.clients.filters.find("own", "t").orElseThrow().getExpression())
+            assertThat(door.clients.filters.find("own", "t").orElseThrow().text())
                     .isEqualTo("a = 3");
             assertThat(heartbeat(client, consumer("own", "secret", "a = 4")).code())
                     .isEqualTo(Result.NO_RIGHT);
@@ -281,7 +281,7 @@ class HeartbeatsTest {
     }
 
     private Optional<String> sqlFilter(String group) {
-        return door.clients.filters.find(group, "t").map(FilterExpression::getExpression);
+        return door.clients.filters.find(group, "t").map(MessageSelector::text);
     }
 
     /** Sessions that the leader rejects take memory, too. */

@@ -1,10 +1,11 @@
 package io.argosy.broker.protocol.remoting;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.leader.remoting.TopicNumbers;
+import io.argosy.broker.protocol.rocketmq.ForwardingBrokerApi;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
-import io.argosy.proto.v2.Status;
 import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.listener.ClientPort;
 import io.argosy.server.listener.ServerTls;
@@ -85,12 +86,12 @@ final class TestDoor implements AutoCloseable {
         new SecureRandom().nextBytes(key);
         return new ProducerGate() {
             @Override
-            public Optional<Status> sendRejection(String user, String clientId, String address, String topic) {
+            public Optional<BrokerError> sendRejection(String user, String clientId, String address, String topic) {
                 return Optional.empty();
             }
 
             @Override
-            public Optional<Status> chargeReply(String user, int bytes) {
+            public Optional<BrokerError> chargeReply(String user, int bytes) {
                 return Optional.empty();
             }
 
@@ -184,7 +185,8 @@ final class TestDoor implements AutoCloseable {
                         () -> ServerServiceDefinition.builder("none").build(),
                         () -> closed,
                         openGate(),
-                        host -> CompletableFuture.completedFuture(List.of())));
+                        host -> CompletableFuture.completedFuture(List.of())),
+                ForwardingBrokerApi::new);
         clients = handlers.clients;
         protocol = self == 0 ? new ClassicClients(common, Optional.empty()) : handlers.protocol();
         server = ClientPort.builder(

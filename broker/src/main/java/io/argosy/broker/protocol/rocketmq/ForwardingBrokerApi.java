@@ -1,0 +1,327 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import static io.argosy.server.remoting.Request.resource;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.MessageOrBuilder;
+import com.google.protobuf.Timestamp;
+import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.UnknownFieldSet.Field;
+import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.ConsumerLocks.LockRequest;
+import io.argosy.broker.api.DeadLetterCopies.CopyRequest;
+import io.argosy.broker.api.DeliveredMessage;
+import io.argosy.broker.api.Done;
+import io.argosy.broker.api.GroupMembers.WatchRequest;
+import io.argosy.broker.api.GroupMembers.WatchResult;
+import io.argosy.broker.api.Offsets.GroupQueue;
+import io.argosy.broker.api.Offsets.OffsetQuery;
+import io.argosy.broker.api.Publisher.MessageResult;
+import io.argosy.broker.api.Publisher.SendRequest;
+import io.argosy.broker.api.Publisher.SendResult;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.api.QueueReads.PullMode;
+import io.argosy.broker.api.QueueReads.PullRequest;
+import io.argosy.broker.api.QueueReads.PullResult;
+import io.argosy.broker.leader.remoting.TopicNumbers;
+import io.argosy.broker.protocol.remoting.BrokerApi;
+import io.argosy.broker.state.message.DeliveryFacts;
+import io.argosy.proto.v1.BuryCopyRequest;
+import io.argosy.proto.v1.ClassicGrpc;
+import io.argosy.proto.v1.EnsureTopicRequest;
+import io.argosy.proto.v1.LockQueuesRequest;
+import io.argosy.proto.v1.WatchMembersRequest;
+import io.argosy.proto.v2.FilterType;
+import io.argosy.proto.v2.GetOffsetRequest;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageQueue;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.PullMessageRequest;
+import io.argosy.proto.v2.PullMessageResponse;
+import io.argosy.proto.v2.QueryOffsetPolicy;
+import io.argosy.proto.v2.QueryOffsetRequest;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SendMessageResponse;
+import io.argosy.proto.v2.SendResultEntry;
+import io.argosy.proto.v2.Status;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.proto.v2.UpdateOffsetRequest;
+import io.argosy.server.remoting.Request;
+import io.argosy.wire.protocol.Statuses;
+import io.grpc.MethodDescriptor;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * The broker API on any replica, for one remoting request: it encodes each call in the format that replicas use to forward
+ * requests, and decodes the response (ADR 45). The {@link Router} runs the call on the leader, here or on another replica.
+ * Admission, quotas, memory budgets, metrics and retries after a failover therefore apply as they do to gRPC clients.
+ *
+ * <p>A call that gets no response, because of a timeout or a closed connection, fails the request directly.
+ *
+ * @param origin the request, whose connection and user the calls are attributed to
+ */
+public record ForwardingBrokerApi(Request origin) implements BrokerApi {
+
+    /** The unknown field that holds the sender ID of a send and the location of its message, or marks a consumer. */
+    private static final int REMOTING_FIELD = 1000;
+
+    private static final UnknownFieldSet REMOTING_CONSUMER =
+            remotingField(Field.newBuilder().addVarint(1)).build();
+
+    @Override
+    public void send(CallContext context, SendRequest request, Completion<SendResult> completion) {
+        // On the wire, an unknown field with the number of a known field is that field, so no message is parsed.
+        Field.Builder messages = Field.newBuilder();
+        request.messages().forEach(message -> messages.addLengthDelimited(UnsafeByteOperations.unsafeWrap(message)));
+        UnknownFieldSet fields = remotingField(Field.newBuilder().addFixed64(request.senderId()))
+                .addField(SendMessageRequest.MESSAGES_FIELD_NUMBER, messages.build())
+                .build();
+        origin.call(MessagingServiceGrpc.getSendMessageMethod(), context.clientId(), fields, timeout(context), response -> sent(response, completion));
+    }
+
+    private static void sent(SendMessageResponse response, Completion<SendResult> completion) {
+        List<MessageResult> results = new ArrayList<>(response.getEntriesCount());
+        for (SendResultEntry entry : response.getEntriesList()) {
+            // Older leaders report no topic number, or neither a topic number nor a queue ID.
+            List<Long> location =
+                    entry.getUnknownFields().getField(REMOTING_FIELD).getVarintList();
+            results.add(new MessageResult(
+                    entry.getMessageIdBytes().asReadOnlyByteBuffer(),
+                    ErrorStatuses.error(entry.getStatus()),
+                    location.isEmpty() ? UNKNOWN_QUEUE : location.get(0).intValue(),
+                    entry.getOffset(),
+                    location.size() < 2 ? TopicNumbers.UNKNOWN : location.get(1).intValue(),
+                    Optional.of(entry.getTransactionId()).filter(id -> !id.equals(entry.getMessageId())),
+                    Optional.of(entry.getRecallHandle()).filter(handle -> !handle.isEmpty())));
+        }
+        // A request that was rejected as a whole has no entries.
+        end(completion, results.isEmpty() ? response.getStatus() : Statuses.OK, new SendResult(results, 0));
+    }
+
+    @Override
+    public void pull(CallContext context, PullRequest request, Completion<PullResult> completion) {
+        PullMessageRequest.Builder pull = PullMessageRequest.newBuilder()
+                .setGroup(resource(request.group()))
+                .setMessageQueue(queue(request.queue()))
+                .setOffset(request.offset())
+                .setBatchSize(request.messagesMax())
+                .setUnknownFields(mark(request.mode() == PullMode.REMOTING_CONSUMER));
+        pull.getFilterExpressionBuilder()
+                .setType(request.selector().sql() ? FilterType.SQL : FilterType.TAG)
+                .setExpression(request.selector().text());
+        pull.getLongPollingTimeoutBuilder()
+                .setSeconds(request.waitMax().toSeconds())
+                .setNanos(request.waitMax().toNanosPart());
+        origin.callStreaming(
+                MessagingServiceGrpc.getPullMessageMethod(),
+                context.clientId(),
+                pull.build(),
+                timeout(context),
+                responses -> {
+                    try {
+                        completion.complete(pulled(request, responses));
+                    } catch (IOException e) {
+                        throw new IllegalStateException("the leader's response to a pull cannot be parsed", e);
+                    }
+                });
+    }
+
+    /** Each response has one field: the status, a message or the next offset. Messages are neither parsed nor copied. */
+    private static PullResult pulled(PullRequest request, List<ByteString> responses) throws IOException {
+        List<DeliveredMessage> messages = new ArrayList<>();
+        Status status = Statuses.OK;
+        long nextOffset = request.offset();
+        for (ByteString response : responses) {
+            CodedInputStream in = response.newCodedInput();
+            switch (WireFormat.getTagFieldNumber(in.readTag())) {
+                case PullMessageResponse.STATUS_FIELD_NUMBER -> status = Status.parseFrom(in.readBytes());
+                case PullMessageResponse.NEXT_OFFSET_FIELD_NUMBER -> nextOffset = in.readInt64();
+                case PullMessageResponse.MESSAGE_FIELD_NUMBER -> {
+                    ByteString message = response.substring(response.size() - in.readUInt32());
+                    messages.add(new DeliveredMessage(message.asReadOnlyByteBuffer(), facts(request.queue(), in)));
+                }
+                default -> {}
+            }
+        }
+        return new PullResult(messages, nextOffset, ErrorStatuses.error(status));
+    }
+
+    /** Reads the offset and the store time from the system properties of a message, and skips all other fields. */
+    private static DeliveryFacts facts(QueueName queue, CodedInputStream in) throws IOException {
+        long offset = 0;
+        Timestamp.Builder stored = Timestamp.newBuilder();
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            if (tag != lengthDelimited(Message.SYSTEM_PROPERTIES_FIELD_NUMBER)) {
+                in.skipField(tag);
+                continue;
+            }
+            int outerLimit = in.pushLimit(in.readUInt32());
+            for (int inner = in.readTag(); inner != 0; inner = in.readTag()) {
+                if (inner == SystemProperties.QUEUE_OFFSET_FIELD_NUMBER << 3) {
+                    offset = in.readInt64();
+                } else if (inner == lengthDelimited(SystemProperties.STORE_TIMESTAMP_FIELD_NUMBER)) {
+                    stored.mergeFrom(in.readBytes());
+                } else {
+                    in.skipField(inner);
+                }
+            }
+            in.popLimit(outerLimit);
+        }
+        return DeliveryFacts.pulled(
+                "", queue.queueId(), offset, stored.getSeconds() * 1000 + stored.getNanos() / 1_000_000);
+    }
+
+    private static int lengthDelimited(int field) {
+        return field << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+    }
+
+    @Override
+    public void commit(CallContext context, GroupQueue queue, long offset, Completion<Done> completion) {
+        UpdateOffsetRequest update = UpdateOffsetRequest.newBuilder()
+                .setGroup(resource(queue.group()))
+                .setMessageQueue(queue(queue.queue()))
+                .setOffset(offset)
+                .setUnknownFields(mark(queue.remoting()))
+                .build();
+        call(
+                context,
+                MessagingServiceGrpc.getUpdateOffsetMethod(),
+                update,
+                completion, reply -> Done.DONE);
+    }
+
+    @Override
+    public void committed(CallContext context, GroupQueue queue, Completion<Long> completion) {
+        GetOffsetRequest get = GetOffsetRequest.newBuilder()
+                .setGroup(resource(queue.group()))
+                .setMessageQueue(queue(queue.queue()))
+                .setUnknownFields(mark(queue.remoting()))
+                .build();
+        call(
+                context,
+                MessagingServiceGrpc.getGetOffsetMethod(),
+                get,
+                completion, reply -> reply.getOffset());
+    }
+
+    @Override
+    public void find(CallContext context, OffsetQuery query, Completion<Long> completion) {
+        QueryOffsetRequest.Builder find = QueryOffsetRequest.newBuilder()
+                .setMessageQueue(queue(query.queue()))
+                .setQueryOffsetPolicy(QueryOffsetPolicy.valueOf(query.position().name()));
+        query.timestampMillis()
+                .ifPresent(millis -> find.getTimestampBuilder()
+                        .setSeconds(Math.floorDiv(millis, 1000))
+                        .setNanos(Math.floorMod(millis, 1000) * 1_000_000));
+        call(
+                context,
+                MessagingServiceGrpc.getQueryOffsetMethod(),
+                find.build(),
+                completion, reply -> reply.getOffset());
+    }
+
+    @Override
+    public void watch(CallContext context, WatchRequest request, Completion<WatchResult> completion) {
+        WatchMembersRequest.Builder watch = WatchMembersRequest.newBuilder()
+                .setGroup(resource(request.group()))
+                .setMember(request.member())
+                .setConnection(request.connection())
+                .addAllKnown(request.known())
+                .addAllTopics(request.topics().stream().map(Request::resource).toList())
+                .addAllFilters(request.filters())
+                .setReplicaId(request.replicaId())
+                .setAddress(request.address())
+                .setWaitMillis((int) request.waitMax().toMillis())
+                .setChangedConnection(request.changedConnection());
+        if (!request.member().isEmpty()) {
+            watch.setMode(request.mode());
+        }
+        call(context, ClassicGrpc.getWatchMembersMethod(), watch.build(), completion, response -> new WatchResult(response.getMembersList(), response.getSoughtList()));
+    }
+
+    @Override
+    public void lock(CallContext context, LockRequest request, Completion<List<Integer>> completion) {
+        LockQueuesRequest.Builder lock = LockQueuesRequest.newBuilder()
+                .setGroup(resource(request.group()))
+                .setMember(request.member())
+                .setUnlock(request.unlock());
+        for (QueueName queue : request.queues()) {
+            lock.addQueuesBuilder().setTopic(resource(queue.topic())).setQueueId(queue.queueId());
+        }
+        call(
+                context,
+                ClassicGrpc.getLockQueuesMethod(),
+                lock.build(),
+                completion, reply -> reply.getLockedList());
+    }
+
+    @Override
+    public void ensure(CallContext context, String topic, int queueCount, Completion<Done> completion) {
+        EnsureTopicRequest ensure = EnsureTopicRequest.newBuilder()
+                .setTopic(resource(topic))
+                .setQueueCount(queueCount)
+                .build();
+        call(
+                context,
+                ClassicGrpc.getEnsureTopicMethod(),
+                ensure,
+                completion, reply -> Done.DONE);
+    }
+
+    @Override
+    public void copy(CallContext context, CopyRequest request, Completion<Done> completion) {
+        BuryCopyRequest copy = BuryCopyRequest.newBuilder()
+                .setGroup(resource(request.group()))
+                .setTopic(resource(request.source().topic()))
+                .setNamedOrigin(resource(request.namedOrigin()))
+                .setQueueId(request.source().queueId())
+                .setOffset(request.offset())
+                .setMessage(UnsafeByteOperations.unsafeWrap(request.message()))
+                .setAttempts(request.attempts())
+                .setReason(request.reason())
+                .setSender(request.senderId())
+                .build();
+        call(context, ClassicGrpc.getBuryCopyMethod(), copy, completion, reply -> Done.DONE);
+    }
+
+    /** Makes a call whose response has a field named status, and completes with the error or the decoded result. */
+    private <A extends MessageOrBuilder, R> void call(CallContext context, MethodDescriptor<?, A> method, MessageLite request, Completion<R> completion, Function<A, R> decoder) {
+        origin.call(method, context.clientId(), request, timeout(context), response -> {
+            Object status = response.getField(response.getDescriptorForType().findFieldByName("status"));
+            end(completion, (Status) status, decoder.apply(response));
+        });
+    }
+
+    private static Duration timeout(CallContext context) {
+        return Duration.ofNanos(Math.max(1, context.deadlineNanos() - System.nanoTime()));
+    }
+
+    private static <R> void end(Completion<R> completion, Status status, R result) {
+        ErrorStatuses.error(status).ifPresentOrElse(completion::reject, () -> completion.complete(result));
+    }
+
+    private static MessageQueue queue(QueueName queue) {
+        return MessageQueue.newBuilder()
+                .setTopic(resource(queue.topic()))
+                .setId(queue.queueId())
+                .build();
+    }
+
+    private static UnknownFieldSet mark(boolean remotingConsumer) {
+        return remotingConsumer ? REMOTING_CONSUMER : UnknownFieldSet.getDefaultInstance();
+    }
+
+    private static UnknownFieldSet.Builder remotingField(Field.Builder value) {
+        return UnknownFieldSet.newBuilder().addField(REMOTING_FIELD, value.build());
+    }
+}
