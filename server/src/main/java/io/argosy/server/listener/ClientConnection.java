@@ -45,13 +45,9 @@ public final class ClientConnection {
     private volatile boolean encrypted;
 
     /**
-     * @param gate the HTTP/2 flow controller, or null for a remoting connection, which limits requests before they
-     *     become calls
+     * @param gate null for a connection without HTTP/2, whose requests are counted before they become calls
+     * @param enableLargeFrames raises the maximum HTTP/2 frame size of the connection
      */
-    ClientConnection(ClientLimits limits, @Nullable RequestGate gate) {
-        this(limits, gate, () -> {});
-    }
-
     ClientConnection(ClientLimits limits, @Nullable RequestGate gate, Runnable enableLargeFrames) {
         this.enableLargeFrames = enableLargeFrames;
         this.limits = limits;
@@ -250,10 +246,10 @@ public final class ClientConnection {
     }
 
     /**
-     * Records a message from an authenticated caller. The first large message enables {@link LargeFrames} on the
-     * connection, if the caller's memory share allows it. Runs on the connection's thread.
+     * Enables {@link LargeFrames} if a message of an authenticated caller is large, and the caller's share of the memory
+     * for such frames allows it. Runs on the connection's thread.
      */
-    public void received(String caller, int sizeBytes) {
+    public void enableLargeFramesFor(String caller, int sizeBytes) {
         if (hasLargeFrames || sizeBytes <= RequestGate.WINDOW_BYTES) {
             return;
         }

@@ -165,7 +165,7 @@ final class TlsOrPlaintext implements InternalProtocolNegotiator.ProtocolNegotia
             while (pipeline.last() != channel.handler()) {
                 pipeline.removeLast();
             }
-            ClientConnection connection = new ClientConnection(limits, null);
+            ClientConnection connection = new ClientConnection(limits, null, () -> {});
             connection.ready(
                     channel.channel().remoteAddress(), channel.channel().localAddress());
             SecondProtocol.Handler handler = second.orElseThrow().handler(connection, reason);

@@ -122,7 +122,7 @@ final class LargeFramesTest {
         ServerTls tls = ServerTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
         return start(
                 ClientPort.builder(ANY_PORT, tls, limits),
-                (call, request) -> ClientConnection.of(call).received(user, request.length));
+                (call, request) -> ClientConnection.of(call).enableLargeFramesFor(user, request.length));
     }
 
     private Server start(NettyServerBuilder listener, BiConsumer<ServerCall<?, ?>, byte[]> onRequest)

@@ -98,7 +98,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
     @Override
     public void onMessage(BatchIn in) {
         int sizeBytes = in.bytes().length;
-        caller.connection().received(chargedUser, sizeBytes);
+        caller.connection().enableLargeFramesFor(chargedUser, sizeBytes);
         Request request =
                 new Request(in, caller.fullName(in.topic()), service.timers().nanoTime(), ProduceResponse.newBuilder());
         synchronized (this) {
