@@ -81,7 +81,7 @@ public final class HalfTickets {
             int rowsMax) {
         this.ageMillisMin = ageMillisMin;
         this.rowsMax = rowsMax;
-this.waiting = waiting;
+        this.waiting = waiting;
         this.bodies = bodies;
         this.topics = topics;
         this.namespaces = namespaces;

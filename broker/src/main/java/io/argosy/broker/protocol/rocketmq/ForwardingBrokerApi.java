@@ -86,7 +86,12 @@ public record ForwardingBrokerApi(Request origin) implements BrokerApi {
         UnknownFieldSet fields = remotingField(Field.newBuilder().addFixed64(request.senderId()))
                 .addField(SendMessageRequest.MESSAGES_FIELD_NUMBER, messages.build())
                 .build();
-        origin.call(MessagingServiceGrpc.getSendMessageMethod(), context.clientId(), fields, timeout(context), response -> sent(response, completion));
+        origin.call(
+                MessagingServiceGrpc.getSendMessageMethod(),
+                context.clientId(),
+                fields,
+                timeout(context),
+                response -> sent(response, completion));
     }
 
     private static void sent(SendMessageResponse response, Completion<SendResult> completion) {
@@ -193,11 +198,7 @@ public record ForwardingBrokerApi(Request origin) implements BrokerApi {
                 .setOffset(offset)
                 .setUnknownFields(mark(queue.remoting()))
                 .build();
-        call(
-                context,
-                MessagingServiceGrpc.getUpdateOffsetMethod(),
-                update,
-                completion, reply -> Done.DONE);
+        call(context, MessagingServiceGrpc.getUpdateOffsetMethod(), update, completion, reply -> Done.DONE);
     }
 
     @Override
@@ -207,11 +208,7 @@ public record ForwardingBrokerApi(Request origin) implements BrokerApi {
                 .setMessageQueue(queue(queue.queue()))
                 .setUnknownFields(mark(queue.remoting()))
                 .build();
-        call(
-                context,
-                MessagingServiceGrpc.getGetOffsetMethod(),
-                get,
-                completion, reply -> reply.getOffset());
+        call(context, MessagingServiceGrpc.getGetOffsetMethod(), get, completion, reply -> reply.getOffset());
     }
 
     @Override
@@ -227,7 +224,8 @@ public record ForwardingBrokerApi(Request origin) implements BrokerApi {
                 context,
                 MessagingServiceGrpc.getQueryOffsetMethod(),
                 find.build(),
-                completion, reply -> reply.getOffset());
+                completion,
+                reply -> reply.getOffset());
     }
 
     @Override
@@ -246,7 +244,12 @@ public record ForwardingBrokerApi(Request origin) implements BrokerApi {
         if (!request.member().isEmpty()) {
             watch.setMode(request.mode());
         }
-        call(context, ClassicGrpc.getWatchMembersMethod(), watch.build(), completion, response -> new WatchResult(response.getMembersList(), response.getSoughtList()));
+        call(
+                context,
+                ClassicGrpc.getWatchMembersMethod(),
+                watch.build(),
+                completion,
+                response -> new WatchResult(response.getMembersList(), response.getSoughtList()));
     }
 
     @Override
@@ -258,11 +261,7 @@ public record ForwardingBrokerApi(Request origin) implements BrokerApi {
         for (QueueName queue : request.queues()) {
             lock.addQueuesBuilder().setTopic(resource(queue.topic())).setQueueId(queue.queueId());
         }
-        call(
-                context,
-                ClassicGrpc.getLockQueuesMethod(),
-                lock.build(),
-                completion, reply -> reply.getLockedList());
+        call(context, ClassicGrpc.getLockQueuesMethod(), lock.build(), completion, reply -> reply.getLockedList());
     }
 
     @Override
@@ -271,11 +270,7 @@ public record ForwardingBrokerApi(Request origin) implements BrokerApi {
                 .setTopic(resource(topic))
                 .setQueueCount(queueCount)
                 .build();
-        call(
-                context,
-                ClassicGrpc.getEnsureTopicMethod(),
-                ensure,
-                completion, reply -> Done.DONE);
+        call(context, ClassicGrpc.getEnsureTopicMethod(), ensure, completion, reply -> Done.DONE);
     }
 
     @Override
@@ -295,7 +290,12 @@ public record ForwardingBrokerApi(Request origin) implements BrokerApi {
     }
 
     /** Makes a call whose response has a field named status, and completes with the error or the decoded result. */
-    private <A extends MessageOrBuilder, R> void call(CallContext context, MethodDescriptor<?, A> method, MessageLite request, Completion<R> completion, Function<A, R> decoder) {
+    private <A extends MessageOrBuilder, R> void call(
+            CallContext context,
+            MethodDescriptor<?, A> method,
+            MessageLite request,
+            Completion<R> completion,
+            Function<A, R> decoder) {
         origin.call(method, context.clientId(), request, timeout(context), response -> {
             Object status = response.getField(response.getDescriptorForType().findFieldByName("status"));
             end(completion, (Status) status, decoder.apply(response));

@@ -49,7 +49,9 @@ final class HalfTicketsTest {
                 () -> Namespaces.of(List.of("shop")),
                 Runnable::run,
                 () -> leader.clock.instant().plusMillis(clockErrorMillis),
-                () -> nanos, OrphanChecks.FIRST_MILLIS, rowsMax);
+                () -> nanos,
+                OrphanChecks.FIRST_MILLIS,
+                rowsMax);
     }
 
     private void advanceToNextCheck() {
