@@ -4,6 +4,7 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.ExitCodes;
 import io.argosy.benchmarks.BenchCommand;
 import io.argosy.cli.basics.CommandGroup;
+import io.argosy.cli.basics.DurationConverter;
 import io.argosy.cli.cluster.BrokerGroupCommand;
 import io.argosy.cli.cluster.ClusterCommand;
 import io.argosy.cli.cluster.LogCommand;
@@ -35,6 +36,7 @@ import io.argosy.cli.users.ClientCommand;
 import io.argosy.cli.users.NamespaceCommand;
 import io.argosy.cli.users.UserCommand;
 import java.nio.charset.Charset;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -141,7 +143,8 @@ public final class ArgosyMain extends MainOptions implements Runnable {
         Optional.ofNullable(line.getSubcommands().get("help")).ifPresent(ArgosyMain::describeHelp);
         CommandHelp.install(line);
         Failures failures = new Failures();
-        return line.setCaseInsensitiveEnumValuesAllowed(true)
+        return line.registerConverter(Duration.class, new DurationConverter())
+                .setCaseInsensitiveEnumValuesAllowed(true)
                 .setExecutionExceptionHandler(failures)
                 .setParameterExceptionHandler(failures);
     }

@@ -223,19 +223,23 @@ public final class AdminClient implements AutoCloseable {
         }
     }
 
+    public static DescribeReplicaResponse describeReplica(AdminBlockingStub stub) {
+        return stub.describeReplica(DescribeReplicaRequest.getDefaultInstance());
+    }
+
     /** What each replica says of itself, or why it says nothing. */
     public List<Said<DescribeReplicaResponse>> describeEach(Group group) {
-        return askEach(group.replicas(), stub -> stub.describeReplica(DescribeReplicaRequest.getDefaultInstance()));
+        return askEach(group.replicas(), AdminClient::describeReplica);
     }
 
     /** What the replica with this admin address says of itself. */
     public DescribeReplicaResponse describeAt(String address) {
-        return askAt(address, stub -> stub.describeReplica(DescribeReplicaRequest.getDefaultInstance()));
+        return askAt(address, AdminClient::describeReplica);
     }
 
     /** What the leader says of the group, or, without one, any replica. */
     public DescribeReplicaResponse describe(Group group) {
-        return ask(group, stub -> stub.describeReplica(DescribeReplicaRequest.getDefaultInstance()));
+        return ask(group, AdminClient::describeReplica);
     }
 
     /**
@@ -413,5 +417,12 @@ public final class AdminClient implements AutoCloseable {
     @Override
     public void close() {
         channels.values().forEach(ManagedChannel::shutdownNow);
+    }
+
+    /** Returns the descriptions of the replicas that respond. */
+    public List<DescribeReplicaResponse> describeAll(Group group) {
+        return describeEach(group).stream()
+                .flatMap(said -> said.answer().stream())
+                .toList();
     }
 }

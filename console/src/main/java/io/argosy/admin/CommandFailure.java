@@ -127,6 +127,10 @@ public final class CommandFailure extends RuntimeException {
         return code == AdminCode.ADMIN_CODE_NOT_FOUND;
     }
 
+    public boolean isOutcomeUnknown() {
+        return code == AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME;
+    }
+
     public boolean isRefused() {
         return exitCode == ExitCodes.REFUSED;
     }

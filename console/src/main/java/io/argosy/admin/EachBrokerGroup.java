@@ -102,6 +102,12 @@ public final class EachBrokerGroup {
         return collect(admin, groups, change, true);
     }
 
+    /** As {@link #change}, with the same request for each broker group. */
+    public <R extends Message> List<Part<R>> send(
+            AdminClient admin, List<Group> groups, Function<AdminBlockingStub, R> call) {
+        return change(admin, groups, group -> admin.ask(group, call));
+    }
+
     private <T> List<Part<T>> collect(AdminClient admin, List<Group> groups, Function<Group, T> ask, boolean changes) {
         List<Part<T>> parts = new ArrayList<>();
         List<Part<CommandFailure>> failures = new ArrayList<>();

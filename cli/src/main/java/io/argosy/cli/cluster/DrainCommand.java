@@ -2,12 +2,11 @@ package io.argosy.cli.cluster;
 
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.Waits;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.health.Leaderless;
 import io.argosy.admin.health.SeenReplica;
-import io.argosy.cli.basics.DurationConverter;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.DrainRequest;
 import io.argosy.proto.v1.MemberInfo;
@@ -32,13 +31,12 @@ import picocli.CommandLine.Option;
         footer = "argosy raft drain --replica 2")
 final class DrainCommand extends OnReplica {
 
-    private static final long PAUSE_MILLIS = 200;
+    private static final Duration PAUSE = Duration.ofMillis(200);
 
     @Option(
             names = "--wait",
             paramLabel = "DURATION",
             defaultValue = "30s",
-            converter = DurationConverter.class,
             description = "Maximum time to wait for the other replicas (default: ${DEFAULT-VALUE})")
     private Duration wait = Duration.ZERO;
 
@@ -80,11 +78,11 @@ final class DrainCommand extends OnReplica {
 
     /** @return what the leader says */
     private DescribeReplicaResponse awaitOthers(AdminClient admin, Group group) {
-        ask(admin, group, stub -> stub.describeReplica(DescribeReplicaRequest.getDefaultInstance()));
+        ask(admin, group, AdminClient::describeReplica);
         long begunNanos = System.nanoTime();
         String said = "";
         while (true) {
-            List<DescribeReplicaResponse> answers = GroupReplicas.describeAll(admin, group);
+            List<DescribeReplicaResponse> answers = admin.describeAll(group);
             Optional<String> obstacle = obstacle(id, answers);
             if (obstacle.isEmpty()) {
                 return leader(answers).orElseThrow();
@@ -96,7 +94,7 @@ final class DrainCommand extends OnReplica {
                 said = obstacle.get();
                 common.say("waiting: " + said);
             }
-            GroupReplicas.pause(PAUSE_MILLIS);
+            Waits.sleep(PAUSE);
         }
     }
 

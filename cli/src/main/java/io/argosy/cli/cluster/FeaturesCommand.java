@@ -79,7 +79,7 @@ final class FeaturesCommand extends OnEachGroup {
             hold(admin, group, Integer.MAX_VALUE);
             admin.ask(group, stub -> stub.raiseFeatures(RaiseFeaturesRequest.getDefaultInstance()));
         }
-        return new Seen(admin.describe(group), GroupReplicas.describeAll(admin, group));
+        return new Seen(admin.describe(group), admin.describeAll(group));
     }
 
     /** On all that know what it means: one is enough to hold, and all must let go. */

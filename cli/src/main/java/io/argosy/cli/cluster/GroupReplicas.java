@@ -2,6 +2,7 @@ package io.argosy.cli.cluster;
 
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.Waits;
 import io.argosy.admin.health.Leaderless;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.AddLearner;
@@ -27,7 +28,7 @@ import java.util.function.LongSupplier;
 /** The replicas of one broker group, and what is changed about them. Every change is one call to the leader. */
 final class GroupReplicas {
 
-    private static final long PAUSE_MILLIS = 200;
+    private static final Duration PAUSE = Duration.ofMillis(200);
     private static final long SAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
@@ -126,7 +127,7 @@ final class GroupReplicas {
                         return Optional.empty();
                     }
                     long now = patience.nanoClock.getAsLong();
-                    String lacks = String.valueOf(e.getMessage());
+                    String lacks = e.getMessage();
                     if (!passes(now - begunNanos)) {
                         if (lacks.equals(said)) {
                             throw new CommandFailure(
@@ -142,7 +143,7 @@ final class GroupReplicas {
                         saidNanos = now;
                     }
                 }
-                pause(PAUSE_MILLIS);
+                Waits.sleep(PAUSE);
             }
         }
 
@@ -169,7 +170,7 @@ final class GroupReplicas {
 
     /** Why there is no leader, and what to do; empty if there is one, or if no replica answers. */
     private static Optional<CommandFailure> leaderless(AdminClient admin, Group group) {
-        List<DescribeReplicaResponse> answers = describeAll(admin, group);
+        List<DescribeReplicaResponse> answers = admin.describeAll(group);
         return Leaderless.knowsMost(answers)
                 .filter(seen -> !Leaderless.leads(seen))
                 .map(seen -> CommandFailure.unreachable(
@@ -221,12 +222,8 @@ final class GroupReplicas {
     }
 
     private static Optional<Integer> replicaWithAdminPort(AdminClient admin, String address) {
-        try {
-            return Optional.of(replicaAt(admin, address));
-        } catch (CommandFailure e) {
-            // No replica's admin port, then; what the leader said of the address stands.
-            return Optional.empty();
-        }
+        // If the address is no admin port, the leader's error stands.
+        return CommandFailure.unless(any -> true, () -> replicaAt(admin, address));
     }
 
     private static int replicaAt(AdminClient admin, String address) {
@@ -315,20 +312,5 @@ final class GroupReplicas {
                 ChangeMembershipRequest.newBuilder().setPromoteId(id).build();
         Patience patience = wait.isZero() ? moments(admin) : new Patience(CATCHING_UP, wait, nanoClock, progress);
         new Insistence<>(change(request, "ALREADY_VOTER"), patience).run(admin, group);
-    }
-
-    /** What those replicas say that answer. */
-    static List<DescribeReplicaResponse> describeAll(AdminClient admin, Group group) {
-        return admin.describeEach(group).stream()
-                .flatMap(said -> said.answer().stream())
-                .toList();
-    }
-
-    static void pause(long millis) {
-        try {
-            TimeUnit.MILLISECONDS.sleep(millis);
-        } catch (InterruptedException e) {
-            throw CommandFailure.interrupted();
-        }
     }
 }

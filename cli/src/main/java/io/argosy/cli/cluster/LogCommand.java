@@ -5,6 +5,7 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.ExitCodes;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.Json;
+import io.argosy.admin.format.Words;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConfigureBrokerGroup;
 import io.argosy.broker.state.command.ConfigureGroup;
@@ -49,7 +50,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -421,7 +421,7 @@ public final class LogCommand extends CommandGroup {
         }
 
         private static String at(SegmentDump.Item item) {
-            return String.format(Locale.ROOT, "%12d  ", item.position());
+            return Words.format("%12d  ", item.position());
         }
 
         private void emit(ObjectNode body, String line) {

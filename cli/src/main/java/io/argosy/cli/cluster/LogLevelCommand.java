@@ -3,7 +3,6 @@ package io.argosy.cli.cluster;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.Json;
-import io.argosy.cli.basics.DurationConverter;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.SetLogLevelRequest;
 import java.time.Duration;
@@ -45,7 +44,6 @@ final class LogLevelCommand extends OnReplica {
             names = "--for",
             paramLabel = "DURATION",
             defaultValue = "10m",
-            converter = DurationConverter.class,
             description = "How long the new level applies, at most 1d (default: ${DEFAULT-VALUE})")
     private Duration time = Duration.ZERO;
 

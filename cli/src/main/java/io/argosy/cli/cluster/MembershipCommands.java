@@ -4,7 +4,6 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.health.SeenReplica;
-import io.argosy.cli.basics.DurationConverter;
 import io.argosy.cli.connection.OnBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.DescribeReplicaResponse;
@@ -23,25 +22,6 @@ final class MembershipCommands {
 
     private MembershipCommands() {}
 
-    /** One change of one broker group. */
-    private abstract static class OfGroup extends OnBrokerGroup {
-
-        final void tell(String what, int id, String text) {
-            common.tell(what, Json.object().put("replicaId", id), text);
-        }
-    }
-
-    /** The same of one of its replicas. */
-    private abstract static class OfReplica extends OfGroup {
-        @Option(
-                names = "--replica",
-                required = true,
-                paramLabel = "N",
-                converter = ReplicaIdConverter.class,
-                description = "ID of the replica")
-        int id;
-    }
-
     /** {@code argosy raft add}. */
     @Command(
             name = "add",
@@ -51,14 +31,14 @@ final class MembershipCommands {
                         + " been used in the broker group."
             },
             footer = "argosy raft add --replica 4 --peer broker4:10912")
-    static final class Add extends OfReplica {
+    static final class Add extends OnReplica {
         @Mixin
         private final NewReplica replica = new NewReplica();
 
         @Override
         protected void run(AdminClient admin, Group group) {
             GroupReplicas.add(admin, group, id, replica);
-            tell("ReplicaAdded", id, "replica " + id + " is a learner now; next: argosy raft promote");
+            tell("ReplicaAdded", "replica " + id + " is a learner now; next: argosy raft promote");
         }
     }
 
@@ -67,19 +47,18 @@ final class MembershipCommands {
             name = "promote",
             description = {"Promotes a learner to a voter once it has caught up."},
             footer = "argosy raft promote --replica 4")
-    static final class Promote extends OfReplica {
+    static final class Promote extends OnReplica {
         @Option(
                 names = "--wait",
                 paramLabel = "DURATION",
                 defaultValue = "0s",
-                converter = DurationConverter.class,
                 description = "Maximum time to wait for the replica to catch up (default: ${DEFAULT-VALUE})")
         private Duration wait = Duration.ZERO;
 
         @Override
         protected void run(AdminClient admin, Group group) {
             GroupReplicas.promote(admin, group, id, wait, System::nanoTime, common::say);
-            tell("ReplicaPromoted", id, "replica " + id + " is a voter now");
+            tell("ReplicaPromoted", "replica " + id + " is a voter now");
         }
     }
 
@@ -91,11 +70,11 @@ final class MembershipCommands {
                 "If the replica is the leader, it transfers leadership first."
             },
             footer = "argosy raft remove --replica 3")
-    static final class Remove extends OfReplica {
+    static final class Remove extends OnReplica {
         @Override
         protected void run(AdminClient admin, Group group) {
             GroupReplicas.remove(admin, group, id);
-            tell("ReplicaRemoved", id, "replica " + id + " is removed; its process can be stopped");
+            tell("ReplicaRemoved", "replica " + id + " is removed; its process can be stopped");
         }
     }
 
@@ -108,7 +87,7 @@ final class MembershipCommands {
                 "If the command is interrupted, you can safely run it again."
             },
             footer = "argosy raft replace --replica 3 --with 4 --peer broker4:10912")
-    static final class Replace extends OfReplica {
+    static final class Replace extends OnReplica {
         @Option(
                 names = "--with",
                 required = true,
@@ -124,7 +103,6 @@ final class MembershipCommands {
                 names = "--wait",
                 paramLabel = "DURATION",
                 defaultValue = "10m",
-                converter = DurationConverter.class,
                 description = "Maximum time to wait for the replica to catch up (default: ${DEFAULT-VALUE})")
         private Duration wait = Duration.ZERO;
 
@@ -157,7 +135,7 @@ final class MembershipCommands {
             GroupReplicas.promote(admin, group, newId, wait, System::nanoTime, common::say);
             common.say("replica " + newId + " is a voter");
             GroupReplicas.remove(admin, group, id);
-            tell("ReplicaReplaced", id, "replica " + newId + " has replaced replica " + id);
+            tell("ReplicaReplaced", "replica " + newId + " has replaced replica " + id);
         }
     }
 
@@ -169,7 +147,7 @@ final class MembershipCommands {
                 "The replica with the highest priority automatically becomes leader once it has caught up."
             },
             footer = "argosy raft priority --replica 1 --priority 200")
-    static final class Priority extends OfReplica {
+    static final class Priority extends OnReplica {
         @Option(
                 names = "--priority",
                 required = true,
@@ -181,7 +159,7 @@ final class MembershipCommands {
         @Override
         protected void run(AdminClient admin, Group group) {
             GroupReplicas.prioritise(admin, group, id, priority);
-            tell("ReplicaPrioritised", id, "replica " + id + " has priority " + priority);
+            tell("ReplicaPrioritised", "replica " + id + " has priority " + priority);
         }
     }
 
@@ -196,7 +174,7 @@ final class MembershipCommands {
                         + " disk write at the same time."
             },
             footer = "argosy raft flush fsync")
-    static final class Flush extends OfGroup {
+    static final class Flush extends OnBrokerGroup {
         /** As on the command line. */
         private enum Mode {
             fsync,
@@ -226,7 +204,7 @@ final class MembershipCommands {
                         + " over shortly afterwards."
             },
             footer = "argosy raft transfer --to 2")
-    static final class Transfer extends OfGroup {
+    static final class Transfer extends OnBrokerGroup {
         @Option(
                 names = "--to",
                 paramLabel = "N",
@@ -238,7 +216,8 @@ final class MembershipCommands {
         protected void run(AdminClient admin, Group group) {
             GroupReplicas.transfer(admin, group, to);
             DescribeReplicaResponse seen = admin.describe(group);
-            tell("LeadershipTransferred", seen.getLeaderId(), transferred(to, seen));
+            common.tell(
+                    "LeadershipTransferred", Json.object().put("replicaId", seen.getLeaderId()), transferred(to, seen));
         }
 
         /** @param to 0 if the command named no replica */

@@ -3,6 +3,7 @@ package io.argosy.cli.cluster;
 import com.google.protobuf.Message;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.Json;
 import io.argosy.cli.connection.OnBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
@@ -34,5 +35,9 @@ abstract class OnReplica extends OnBrokerGroup {
     final <T extends Message> T ask(AdminClient admin, Group group, Function<AdminBlockingStub, T> call) {
         AdminClient.Said<T> said = admin.askEach(List.of(replica(group)), call).get(0);
         return said.answer().orElseThrow(() -> said.failure().orElseThrow());
+    }
+
+    final void tell(String kind, String sentence) {
+        common.tell(kind, Json.object().put("replicaId", id), sentence);
     }
 }

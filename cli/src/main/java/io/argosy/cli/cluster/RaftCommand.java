@@ -8,7 +8,6 @@ import io.argosy.cli.basics.CommandGroup;
 import io.argosy.cli.connection.OnCluster;
 import io.argosy.proto.v1.BootstrapRequest;
 import io.argosy.proto.v1.BootstrapResponse;
-import io.argosy.proto.v1.DescribeReplicaRequest;
 import java.time.Duration;
 import java.util.HexFormat;
 import picocli.CommandLine.Command;
@@ -67,16 +66,15 @@ public final class RaftCommand extends CommandGroup {
         public void run() {
             common.timeoutUnlessGiven(STARTING);
             try (AdminClient admin = common.admin()) {
-                ByteString before = admin.patiently(() -> admin.askAt(
-                                address, stub -> stub.describeReplica(DescribeReplicaRequest.getDefaultInstance())))
-                        .getGroupUuid();
+                ByteString before =
+                        admin.patiently(() -> admin.describeAt(address)).getGroupUuid();
                 BootstrapResponse answer = admin.patiently(() -> create(admin));
                 String uuid = HexFormat.of().formatHex(answer.getGroupUuid().toByteArray());
                 boolean existed = before.equals(answer.getGroupUuid());
-                common.show(
+                common.tell(
                         "GroupCreated",
                         Json.object().put("groupUuid", uuid).put("existed", existed),
-                        () -> (existed ? "group exists already: " : "created group ") + uuid + System.lineSeparator());
+                        (existed ? "group exists already: " : "created group ") + uuid);
             }
         }
 

@@ -7,18 +7,17 @@ import io.argosy.admin.EachBrokerGroup.Part;
 import io.argosy.admin.format.Fields;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.format.Look;
+import io.argosy.admin.format.Words;
 import io.argosy.admin.health.Leaderless;
 import io.argosy.admin.health.SeenReplica;
 import io.argosy.cli.connection.OnEachGroup;
 import io.argosy.cli.output.Table;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
-import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.MemberInfo;
 import io.argosy.proto.v1.PeerProgress;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -58,13 +57,11 @@ final class RaftStatusCommand extends OnEachGroup {
                             .filter(peer -> peer.getDiskSlow() && !peer.getSilent())
                             .isPresent())
                     .toList();
-            Stream<DescribeReplicaResponse> own = admin
-                    .askEach(unwilling, stub -> stub.describeReplica(DescribeReplicaRequest.getDefaultInstance()))
-                    .stream()
+            Stream<DescribeReplicaResponse> own = admin.askEach(unwilling, AdminClient::describeReplica).stream()
                     .flatMap(said -> said.answer().stream());
             return new Seen(seen, "", drained(Stream.concat(Stream.of(seen), own)));
         }
-        List<DescribeReplicaResponse> answers = GroupReplicas.describeAll(admin, group);
+        List<DescribeReplicaResponse> answers = admin.describeAll(group);
         DescribeReplicaResponse best = Leaderless.knowsMost(answers).orElse(seen);
         return new Seen(
                 best, Leaderless.leads(best) ? "" : Leaderless.problem(best, answers), drained(answers.stream()));
@@ -174,8 +171,7 @@ final class RaftStatusCommand extends OnEachGroup {
         common.show("RaftStatus", body, () -> {
             String newline = System.lineSeparator();
             return (problem.isEmpty() ? "" : "!! " + problem + newline)
-                    + String.format(
-                            Locale.ROOT,
+                    + Words.format(
                             "group %s, term %d, leader %s, log up to %d, flush %s, seen by replica %d%n",
                             seen.getGroupName(),
                             seen.getTerm(),
@@ -223,6 +219,6 @@ final class RaftStatusCommand extends OnEachGroup {
 
     /** For people. */
     private static String seconds(long millis) {
-        return String.format(Locale.ROOT, "%.1f s", millis / 1e3);
+        return Words.format("%.1f s", millis / 1e3);
     }
 }

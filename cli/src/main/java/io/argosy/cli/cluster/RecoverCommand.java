@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.Json;
+import io.argosy.admin.format.Words;
 import io.argosy.broker.state.store.RocksStateStore;
 import io.argosy.broker.state.store.StateStoreException;
 import io.argosy.cli.output.OutputOptions;
@@ -23,7 +24,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -183,8 +183,7 @@ final class RecoverCommand implements Runnable {
                     .put("lastTerm", survivor.lastTerm())
                     .put("committedAtLeast", survivor.appliedIndex())
                     .put("damage", survivor.damage().toString());
-            text.append(String.format(
-                    Locale.ROOT,
+            text.append(Words.format(
                     "replica %s in %s: last index %d of term %d, term %d, committed at least up to %d, damage %s%n",
                     survivor.id(),
                     survivor.folder(),
@@ -200,8 +199,7 @@ final class RecoverCommand implements Runnable {
                     .put("newRecoveryEpoch", p.recoveryEpoch());
             ArrayNode voters = body.putArray("voters");
             p.membership().voters().forEach(voter -> voters.add(voter.id().value()));
-            text.append(String.format(
-                    Locale.ROOT,
+            text.append(Words.format(
                     "%s the log of replica %s, entry %d: voters %s, learners %s, term %d, recovery epoch %d%n",
                     done ? "The broker group continues with" : "The broker group would continue with",
                     p.source().id(),
@@ -210,11 +208,9 @@ final class RecoverCommand implements Runnable {
                     names(p.membership().learners()),
                     p.term(),
                     p.recoveryEpoch()));
-            text.append(String.format(
-                    Locale.ROOT,
+            text.append(Words.format(
                     "Lost: all data stored only on replicas %s after entry %d%n",
-                    dead.keySet(),
-                    p.source().lastIndex()));
+                    dead.keySet(), p.source().lastIndex()));
         });
         common.show("Recovery", body, text::toString);
     }

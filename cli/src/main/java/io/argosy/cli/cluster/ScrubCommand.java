@@ -5,9 +5,10 @@ import io.argosy.admin.AtOnce;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.Waits;
 import io.argosy.admin.format.Json;
+import io.argosy.admin.format.Words;
 import io.argosy.admin.health.ClusterHealth;
-import io.argosy.cli.basics.DurationConverter;
 import io.argosy.cli.connection.OnEachGroup;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
@@ -16,7 +17,6 @@ import io.argosy.proto.v1.ScrubRequest;
 import io.argosy.proto.v1.ScrubResponse;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
         footer = {"argosy raft scrub", "argosy raft scrub --replica 2 --rate 50"})
 final class ScrubCommand extends OnEachGroup {
 
-    private static final long PAUSE_MILLIS = 500;
+    private static final Duration PAUSE = Duration.ofMillis(500);
     private static final long LINE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     @Option(
@@ -56,7 +56,6 @@ final class ScrubCommand extends OnEachGroup {
             names = "--wait",
             paramLabel = "DURATION",
             defaultValue = "60s",
-            converter = DurationConverter.class,
             description = "Maximum time to wait for repairs after the scan (default: ${DEFAULT-VALUE})")
     private Duration wait = Duration.ZERO;
 
@@ -109,7 +108,7 @@ final class ScrubCommand extends OnEachGroup {
         }
         Map<Integer, ScrubResponse> seen = await(admin, label, asked, failures);
         if (!failures.isEmpty()) {
-            List<DescribeReplicaResponse> others = GroupReplicas.describeAll(admin, group);
+            List<DescribeReplicaResponse> others = admin.describeAll(group);
             failures.replaceAll((replica, problem) -> ClusterHealth.lastWords(replica, others)
                     .map(stopped -> "it shut itself down, exit code " + stopped.getExitCode() + ": "
                             + stopped.getReason() + ". Start it again")
@@ -171,19 +170,14 @@ final class ScrubCommand extends OnEachGroup {
                 nextLineNanos = System.nanoTime() + LINE_NANOS;
                 seen.forEach((replica, now) -> common.say(progress(label + replica, now)));
             }
-            GroupReplicas.pause(PAUSE_MILLIS);
+            Waits.sleep(PAUSE);
         }
     }
 
     private static String progress(String replica, ScrubResponse now) {
-        return String.format(
-                Locale.ROOT,
+        return Words.format(
                 "%s: %,d of %,d bytes read, %d damaged, %d repaired",
-                replica,
-                now.getDoneBytes(),
-                now.getTotalBytes(),
-                now.getDamaged(),
-                now.getRepaired());
+                replica, now.getDoneBytes(), now.getTotalBytes(), now.getDamaged(), now.getRepaired());
     }
 
     private void show(Group group, String label, Map<Integer, ScrubResponse> seen, Map<Integer, String> failures) {

@@ -6,6 +6,7 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.EachBrokerGroup.Part;
 import io.argosy.admin.format.Json;
+import io.argosy.admin.format.Words;
 import io.argosy.admin.query.Deleted;
 import io.argosy.admin.query.Deleted.Kind;
 import io.argosy.client.ClusterDescription.Group;
@@ -17,7 +18,6 @@ import io.argosy.wire.name.ShownName;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -302,7 +302,7 @@ public abstract class Undelete extends OnEachGroup {
                         back.stream().anyMatch(part -> part.answer().said().getMoreWaiting());
                 text.append(System.lineSeparator())
                         .append(more ? "at least " : "")
-                        .append(count(open, "open transaction"))
+                        .append(Words.count(open, "open transaction"))
                         .append(": producers of " + name()
                                 + " receive no status checks under the new name. List the transactions with 'argosy txn list', and"
                                 + " resolve each with 'argosy txn commit' or 'argosy txn rollback'");
@@ -312,11 +312,7 @@ public abstract class Undelete extends OnEachGroup {
     }
 
     private static String messages(long number) {
-        return count(number, "message");
-    }
-
-    private static String count(long number, String what) {
-        return String.format(Locale.ROOT, "%,d %s%s", number, what, number == 1 ? "" : "s");
+        return Words.count(number, "message");
     }
 
     private static long sum(List<Part<Other>> others) {

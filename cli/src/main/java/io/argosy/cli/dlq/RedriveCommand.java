@@ -5,8 +5,10 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.Waits;
 import io.argosy.admin.format.ControlCharacters;
 import io.argosy.admin.format.Json;
+import io.argosy.admin.format.Words;
 import io.argosy.cli.connection.OnEachGroup;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.BrokerGroupAdmin;
@@ -16,14 +18,11 @@ import io.argosy.proto.v1.ListDeadLettersRequest;
 import io.argosy.proto.v1.ListDeadLettersResponse;
 import io.argosy.proto.v1.RedriveRequest;
 import io.argosy.wire.name.ResourceNames;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -124,14 +123,8 @@ final class RedriveCommand extends OnEachGroup {
     }
 
     private String text(long count, Set<String> otherGroups) {
-        String summary = String.format(
-                Locale.ROOT,
-                "%s %,d dead-letter message%s of %s%s",
-                dryRun ? "dry run: would redrive" : "redrove",
-                count,
-                count == 1 ? "" : "s",
-                group,
-                onlyThisGroup ? ", to this consumer group only" : "");
+        String summary = (dryRun ? "dry run: would redrive " : "redrove ") + Words.count(count, "dead-letter message")
+                + " of " + group + (onlyThisGroup ? ", to this consumer group only" : "");
         if (otherGroups.isEmpty()) {
             return summary;
         }
@@ -195,14 +188,8 @@ final class RedriveCommand extends OnEachGroup {
                 .build();
         return admin.at(at).redrive(template, onlyThisGroup, letters, batchSize, sent -> {
             if (rate != null) {
-                waitUntil(startNanos + Duration.ofSeconds(1).toNanos() * sent / rate);
+                Waits.pace(startNanos, sent, rate);
             }
         });
-    }
-
-    private static void waitUntil(long dueNanos) {
-        for (long left = dueNanos - System.nanoTime(); left > 0; left = dueNanos - System.nanoTime()) {
-            LockSupport.parkNanos(left);
-        }
     }
 }

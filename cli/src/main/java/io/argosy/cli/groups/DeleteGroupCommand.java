@@ -57,7 +57,7 @@ final class DeleteGroupCommand extends OnEachGroup {
         if (groups.size() > 1) {
             requireNoConsumers(admin, each, groups, name, "so nothing was deleted");
         }
-        var done = each.change(admin, groups, where -> admin.ask(where, stub -> stub.deleteGroup(request)));
+        var done = each.send(admin, groups, stub -> stub.deleteGroup(request));
         long untilMillis = done.stream()
                 .mapToLong(part -> part.answer().getUntilMillis())
                 .min()

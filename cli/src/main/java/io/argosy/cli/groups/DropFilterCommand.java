@@ -52,7 +52,7 @@ final class DropFilterCommand extends OnEachGroup {
                 .setTopic(topic)
                 .setExpression(filter)
                 .build();
-        var done = each.change(admin, each.groups(admin), where -> admin.ask(where, stub -> stub.dropFilter(request)));
+        var done = each.send(admin, each.groups(admin), stub -> stub.dropFilter(request));
         common.tell(
                 "FilterDropped",
                 Json.object()

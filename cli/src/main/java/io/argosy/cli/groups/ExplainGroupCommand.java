@@ -6,6 +6,7 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.ExitCodes;
+import io.argosy.admin.Waits;
 import io.argosy.admin.format.ClockTimes;
 import io.argosy.admin.format.ControlCharacters;
 import io.argosy.admin.format.Durations;
@@ -24,7 +25,6 @@ import io.argosy.admin.query.ListClients;
 import io.argosy.admin.query.ListGroups;
 import io.argosy.admin.query.Query;
 import io.argosy.admin.query.Report;
-import io.argosy.cli.basics.DurationConverter;
 import io.argosy.cli.connection.OnCluster;
 import io.argosy.client.ClusterDescription.Group;
 import java.time.Duration;
@@ -34,7 +34,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -63,17 +62,12 @@ final class ExplainGroupCommand extends OnCluster implements Callable<Integer> {
     @Parameters(paramLabel = "GROUP", description = "Name of the consumer group")
     private String name = "";
 
-    @Option(
-            names = "--for",
-            paramLabel = "DURATION",
-            converter = DurationConverter.class,
-            description = "Time between the two samples (default: 3s)")
+    @Option(names = "--for", paramLabel = "DURATION", description = "Time between the two samples (default: 3s)")
     private Duration measured = MEASURED;
 
     @Option(
             names = "--late",
             paramLabel = "DURATION",
-            converter = DurationConverter.class,
             description = "Lag threshold, as a message age. The command predicts when the oldest unread message will"
                     + " reach this age (default: 15m)")
     private Duration late = Duration.ofSeconds((long) Limit.GROUP_LAG_SECONDS.value());
@@ -88,7 +82,7 @@ final class ExplainGroupCommand extends OnCluster implements Callable<Integer> {
             JsonNode described = read(admin, new DescribeGroup(name)).json();
             List<Group> groups = admin.groups();
             Look first = look(admin, groups);
-            TimeUnit.NANOSECONDS.sleep(first.seen.known() ? measured.toNanos() : 0);
+            Waits.sleep(first.seen.known() ? measured : Duration.ZERO);
             Look second = look(admin, groups);
             if (!second.seen.known()) {
                 throw CommandFailure.failed(
@@ -103,8 +97,6 @@ final class ExplainGroupCommand extends OnCluster implements Callable<Integer> {
                     .with(GroupFacts.left(clients), described);
             return show(
                     GroupTroubles.explain(facts, LetterSum.of(letters.path("items")), ofCluster), lateIn(facts, late));
-        } catch (InterruptedException e) {
-            throw CommandFailure.interrupted();
         }
     }
 

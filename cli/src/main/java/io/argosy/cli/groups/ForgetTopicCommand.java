@@ -42,7 +42,7 @@ final class ForgetTopicCommand extends OnEachGroup {
     protected void run(AdminClient admin, EachBrokerGroup each) {
         ForgetTopicRequest request =
                 ForgetTopicRequest.newBuilder().setGroup(name).setTopic(topic).build();
-        var done = each.change(admin, each.groups(admin), where -> admin.ask(where, stub -> stub.forgetTopic(request)));
+        var done = each.send(admin, each.groups(admin), stub -> stub.forgetTopic(request));
         common.tell(
                 "TopicForgotten",
                 Json.object().put("name", name).put("topic", topic).put("brokerGroup", EachBrokerGroup.names(done)),

@@ -8,7 +8,6 @@ import io.argosy.admin.EachBrokerGroup.Part;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.query.GroupSettings;
-import io.argosy.cli.basics.DurationConverter;
 import io.argosy.cli.connection.OnEachGroup;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.ConfigureGroupRequest;
@@ -145,7 +144,6 @@ final class GroupSettingsCommands {
                 names = "--delays",
                 paramLabel = "DURATION[,...]",
                 split = ",",
-                converter = DurationConverter.class,
                 description = "Retry delay after each failed attempt, such as 1s,10s,1m. The last delay applies to all"
                         + " further attempts. Use 0s to restore the default")
         private List<Duration> delays = new ArrayList<>();
@@ -160,7 +158,6 @@ final class GroupSettingsCommands {
         @Option(
                 names = "--keep-filters",
                 paramLabel = "DURATION",
-                converter = DurationConverter.class,
                 description = "How long the broker remembers a filter after the last consumer with that filter goes"
                         + " offline. During this time, matching messages wait for such a consumer. Use 0s to restore"
                         + " the default (1d)")
@@ -295,7 +292,6 @@ final class GroupSettingsCommands {
                 names = "--for",
                 paramLabel = "DURATION",
                 required = true,
-                converter = DurationConverter.class,
                 description = "Duration of the pause, such as 10m")
         private Duration time = Duration.ZERO;
 

@@ -3,6 +3,7 @@ package io.argosy.cli.groups;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.Waits;
 import io.argosy.admin.health.GroupFacts;
 import io.argosy.admin.health.GroupSum;
 import io.argosy.admin.query.Deleted;
@@ -10,7 +11,6 @@ import io.argosy.admin.query.ListDeleted;
 import io.argosy.admin.query.ListGroups;
 import io.argosy.admin.query.ListGroups.Rate;
 import io.argosy.admin.query.ListGroups.Row;
-import io.argosy.cli.basics.DurationConverter;
 import io.argosy.cli.connection.BrokerGroupOption;
 import io.argosy.cli.connection.OnCluster;
 import io.argosy.cli.output.Screen;
@@ -28,7 +28,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -91,7 +90,6 @@ public final class ListGroupsCommand extends OnCluster implements Callable<Integ
     @Option(
             names = "--late",
             paramLabel = "DURATION",
-            converter = DurationConverter.class,
             description = "Predict when each consumer group's oldest unread message will reach this age. The"
                     + " prediction uses two samples taken 3 seconds apart")
     private @Nullable Duration late;
@@ -117,7 +115,7 @@ public final class ListGroupsCommand extends OnCluster implements Callable<Integ
             }
             if (late != null) {
                 rows(admin, brokerGroup.each(saidByTheSecondLook -> {}));
-                TimeUnit.NANOSECONDS.sleep(ExplainGroupCommand.MEASURED.toNanos());
+                Waits.sleep(ExplainGroupCommand.MEASURED);
             }
             EachBrokerGroup each = brokerGroup.each(common::say);
             if (deleted) {
@@ -128,8 +126,6 @@ public final class ListGroupsCommand extends OnCluster implements Callable<Integ
             print(rows);
             common.sayIfUserSeesNone(rows);
             return each.exitCode();
-        } catch (InterruptedException e) {
-            throw CommandFailure.interrupted();
         }
     }
 

@@ -9,7 +9,7 @@ import io.argosy.admin.format.Fields;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.format.Look;
 import io.argosy.admin.format.PastTime;
-import io.argosy.cli.basics.DurationConverter;
+import io.argosy.admin.format.Words;
 import io.argosy.cli.connection.OnEachGroup;
 import io.argosy.cli.output.Table;
 import io.argosy.client.ClusterDescription.Group;
@@ -20,7 +20,6 @@ import io.argosy.proto.v1.SoughtQueue;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -119,14 +118,9 @@ final class SeekCommands {
             common.show(
                     "ConsumerGroupSought",
                     body,
-                    () -> String.format(
-                                    Locale.ROOT,
+                    () -> Words.format(
                                     "%s: consumer group %s receives %,d messages of %s again and skips %,d unread messages%n",
-                                    dryRun ? "dry run, nothing was changed" : "done",
-                                    group,
-                                    again,
-                                    topic,
-                                    skipped)
+                                    dryRun ? "dry run, nothing was changed" : "done", group, again, topic, skipped)
                             + Table.of(FIELDS, queues));
         }
 
@@ -208,7 +202,6 @@ final class SeekCommands {
                 names = "--older-than",
                 paramLabel = "DURATION",
                 required = true,
-                converter = DurationConverter.class,
                 description = "Skip messages older than this, such as 1h")
         private Duration age = Duration.ZERO;
 

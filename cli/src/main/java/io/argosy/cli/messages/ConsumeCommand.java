@@ -9,7 +9,7 @@ import io.argosy.admin.QueueReading;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.format.PastTime;
-import io.argosy.cli.basics.DurationConverter;
+import io.argosy.admin.format.Words;
 import io.argosy.cli.connection.OnCluster;
 import io.argosy.cli.groups.PausedGroups;
 import io.argosy.cli.output.Progress;
@@ -21,7 +21,6 @@ import io.argosy.client.SimpleConsumer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -88,7 +87,6 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
     @Option(
             names = "--idle",
             paramLabel = "DURATION",
-            converter = DurationConverter.class,
             description =
                     "Stop when no message has arrived for this long, such as 5s. Without --idle, the command waits"
                             + " indefinitely, or for as long as --timeout if you pass that option")
@@ -172,12 +170,12 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
             common.show(
                     "ConsumeReport",
                     Json.object().put("topic", topic).put("messages", consumed),
-                    () -> String.format(Locale.ROOT, "%,d messages%n", consumed));
+                    () -> Words.format("%,d messages%n", consumed));
         }
         if (count == Long.MAX_VALUE || consumed >= count) {
             return pause.isPresent() && consumed < count ? ExitCodes.PARTIAL : ExitCodes.OK;
         }
-        common.say(String.format(Locale.ROOT, "argosy: received %,d of %,d messages", consumed, count));
+        common.say(Words.format("argosy: received %,d of %,d messages", consumed, count));
         return ExitCodes.PARTIAL;
     }
 
@@ -229,13 +227,10 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
                 int givenBack = taken.settle(printed);
                 lastMessageNanos = System.nanoTime();
                 if (givenBack > 0 && !stop.isWanted()) {
-                    throw outputLost(String.format(
-                            Locale.ROOT,
+                    throw outputLost(Words.format(
                             ": %,d messages were written and acknowledged, and the next %,d were returned to consumer"
                                     + " group %s",
-                            consumed,
-                            givenBack,
-                            name));
+                            consumed, givenBack, name));
                 }
             }
         }
@@ -291,7 +286,7 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
                         if (common.isPiped()) {
                             return; // The reader of the output has had enough. No message was taken from a group.
                         }
-                        throw outputLost(String.format(Locale.ROOT, " after %,d messages", consumed));
+                        throw outputLost(Words.format(" after %,d messages", consumed));
                     }
                 }
                 lastMessageNanos = System.nanoTime();

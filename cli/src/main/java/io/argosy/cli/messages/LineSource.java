@@ -2,13 +2,13 @@ package io.argosy.cli.messages;
 
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.FileProblem;
+import io.argosy.admin.format.Words;
 import io.argosy.wire.name.ShownName;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -145,9 +145,7 @@ final class LineSource implements AutoCloseable {
             return again.isPresent() ? takeAgain() : read();
         } catch (IOException e) {
             throw new IOException(
-                    String.format(
-                            Locale.ROOT, "line %,d of %s cannot be read: %s", number + 1, name, FileProblem.of(e)),
-                    e);
+                    Words.format("line %,d of %s cannot be read: %s", number + 1, name, FileProblem.of(e)), e);
         }
     }
 
@@ -177,7 +175,7 @@ final class LineSource implements AutoCloseable {
         again = again.filter(line -> line.number() > lines);
         while (number < lines) {
             if (read().isEmpty()) {
-                throw CommandFailure.usage(String.format(Locale.ROOT, "%s has only %,d lines", name, number));
+                throw CommandFailure.usage(Words.format("%s has only %,d lines", name, number));
             }
         }
     }

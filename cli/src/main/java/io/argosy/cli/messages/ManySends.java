@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.ExitCodes;
 import io.argosy.admin.format.Json;
+import io.argosy.admin.format.Words;
 import io.argosy.cli.messages.LineSource.Line;
 import io.argosy.cli.output.Output;
 import io.argosy.cli.output.Progress;
@@ -15,7 +16,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Locale;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -130,8 +130,8 @@ final class ManySends {
     /** @throws CommandFailure if the line is no message */
     static Message message(Function<byte[], Message> messages, Line line) {
         if (line.isTooLong()) {
-            throw CommandFailure.usage("the line has " + number(line.sizeBytes())
-                    + " bytes, but the maximum message size is " + number(line.bytes().length));
+            throw CommandFailure.usage("the line has " + Words.number(line.sizeBytes())
+                    + " bytes, but the maximum message size is " + Words.number(line.bytes().length));
         }
         return messages.apply(line.bytes());
     }
@@ -178,8 +178,8 @@ final class ManySends {
         }
         StringBuilder text = new StringBuilder();
         if (first != null) {
-            text.append(number(failed.sum()) + " of " + number(sent) + " messages failed, the first"
-                    + (numbered ? " at line " + number(first.line()) : "") + ": "
+            text.append(Words.number(failed.sum()) + " of " + Words.number(sent) + " messages failed, the first"
+                    + (numbered ? " at line " + Words.number(first.line()) : "") + ": "
                     + first.cause().getMessage());
         }
         if (endedEarly.isEmpty()) {
@@ -234,8 +234,8 @@ final class ManySends {
 
     private String rest() {
         long unknown = sent - acknowledged() - failed.sum();
-        String done = number(acknowledged()) + " messages were sent and acknowledged"
-                + (unknown > 0 ? ", the outcome of " + number(unknown) + " is unknown" : "") + ".";
+        String done = Words.number(acknowledged()) + " messages were sent and acknowledged"
+                + (unknown > 0 ? ", the outcome of " + Words.number(unknown) + " is unknown" : "") + ".";
         if (!numbered || unknown > 0) {
             return done;
         }
@@ -245,7 +245,7 @@ final class ManySends {
         }
         long again = acknowledged() - (first.ordinal() - 1);
         return done + " To resume: --skip-lines " + (first.line() - 1)
-                + (again > 0 ? ", which sends " + number(again) + " of them again" : "");
+                + (again > 0 ? ", which sends " + Words.number(again) + " of them again" : "");
     }
 
     void report(Output output, String topic, Progress progress) {
@@ -267,17 +267,12 @@ final class ManySends {
         output.one(
                 "ProduceReport",
                 body,
-                () -> String.format(
-                        Locale.ROOT,
+                () -> Words.format(
                         "sent %,d, acknowledged %,d, failed %,d in %.1f s (%,.0f/s)%n",
                         sent,
                         acknowledged(),
                         failed.sum(),
                         progress.elapsed().toMillis() / 1000.0,
                         progress.perSecond()));
-    }
-
-    private static String number(long count) {
-        return String.format(Locale.ROOT, "%,d", count);
     }
 }

@@ -6,6 +6,7 @@ import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.ExitCodes;
 import io.argosy.admin.format.ControlCharacters;
 import io.argosy.admin.format.PastTime;
+import io.argosy.admin.format.Words;
 import io.argosy.admin.query.FindMessages;
 import io.argosy.admin.query.LifeWords;
 import io.argosy.admin.query.MessageFinder;
@@ -18,7 +19,6 @@ import io.argosy.cli.connection.OnCluster;
 import io.argosy.proto.v1.FindMessagesRequest;
 import io.argosy.wire.name.ShownName;
 import java.util.Comparator;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -107,7 +107,7 @@ public final class MessageCommand extends CommandGroup {
 
         private static void line(StringBuilder text, String name, String value) {
             if (!value.isEmpty()) {
-                text.append(String.format(Locale.ROOT, "%-9s %s%n", name, ControlCharacters.shown(value)));
+                text.append(Words.format("%-9s %s%n", name, ControlCharacters.shown(value)));
             }
         }
     }
@@ -230,9 +230,8 @@ public final class MessageCommand extends CommandGroup {
                 return each.exitCode();
             }
             // Users are not told how much was read.
-            String read = result.readBytes() == 0
-                    ? ""
-                    : String.format(Locale.ROOT, " after %,d MiB of the log", result.readBytes() >> 20);
+            String read =
+                    result.readBytes() == 0 ? "" : Words.format(" after %,d MiB of the log", result.readBytes() >> 20);
             common.say(
                     "argosy: the search timed out" + read
                             + ", so there may be more messages. Use a longer --timeout, or narrow the search with --from and --to");

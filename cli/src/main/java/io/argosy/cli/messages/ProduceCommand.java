@@ -9,9 +9,10 @@ import io.argosy.admin.ExitCodes;
 import io.argosy.admin.MissingTopic;
 import io.argosy.admin.QueueReading;
 import io.argosy.admin.Reachability;
+import io.argosy.admin.Waits;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.format.PastTime;
-import io.argosy.cli.basics.DurationConverter;
+import io.argosy.admin.format.Words;
 import io.argosy.cli.basics.StopHook;
 import io.argosy.cli.connection.OnCluster;
 import io.argosy.cli.output.Progress;
@@ -28,12 +29,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.PrimitiveIterator;
 import java.util.concurrent.Callable;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
@@ -179,7 +178,6 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
         @Option(
                 names = "--after",
                 paramLabel = "DURATION",
-                converter = DurationConverter.class,
                 description = "Deliver the message after this delay, such as 10m")
         private @Nullable Duration after;
 
@@ -260,11 +258,10 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
             }
             int code = send(lineFormat.begin(lines, skipLines));
             if (lines.emptyLines() > 0) {
-                common.say(String.format(Locale.ROOT, "argosy: skipped %,d empty lines", lines.emptyLines()));
+                common.say(Words.format("argosy: skipped %,d empty lines", lines.emptyLines()));
             }
             if (widerLines > 0) {
-                common.say(String.format(
-                        Locale.ROOT,
+                common.say(Words.format(
                         "argosy: %,d lines have more cells than --format has fields. The extra cells were sent as"
                                 + " part of the last field. To select single columns by header, use --columns",
                         widerLines));
@@ -428,16 +425,14 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
                     }
                     refused++;
                     firstRefused = firstRefused.isEmpty()
-                            ? String.format(
-                                    Locale.ROOT, "line %,d: %s", next.get().number(), e.getMessage())
+                            ? Words.format("line %,d: %s", next.get().number(), e.getMessage())
                             : firstRefused;
                 }
             }
         } catch (IOException e) {
             throw new CommandFailure(
                     progress.count() == 0 ? ExitCodes.FAILED : ExitCodes.PARTIAL,
-                    String.format(
-                            Locale.ROOT, "sending stopped after %,d messages: %s", progress.count(), e.getMessage()));
+                    Words.format("sending stopped after %,d messages: %s", progress.count(), e.getMessage()));
         }
         long sent = progress.count();
         common.show(
@@ -447,12 +442,11 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
                         .put("sent", sent)
                         .put("refused", refused)
                         .put("millis", progress.elapsed().toMillis()),
-                () -> String.format(Locale.ROOT, "sent %,d without waiting for acknowledgements%n", sent));
+                () -> Words.format("sent %,d without waiting for acknowledgements%n", sent));
         if (refused == 0) {
             return ExitCodes.OK;
         }
-        common.say(String.format(
-                Locale.ROOT, "argosy: skipped %,d invalid line(s). The first is %s", refused, firstRefused));
+        common.say(Words.format("argosy: skipped %,d invalid line(s). The first is %s", refused, firstRefused));
         return sent == 0 ? ExitCodes.FAILED : ExitCodes.PARTIAL;
     }
 
@@ -464,10 +458,7 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
     /** Waits until so many may have been sent. */
     private void pace(long sent) {
         if (rate != null) {
-            long dueNanos = startNanos + sent * 1_000_000_000L / rate;
-            for (long left = dueNanos - System.nanoTime(); left > 0; left = dueNanos - System.nanoTime()) {
-                LockSupport.parkNanos(left);
-            }
+            Waits.pace(startNanos, sent, rate);
         }
     }
 }

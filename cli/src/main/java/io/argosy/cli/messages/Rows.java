@@ -3,10 +3,10 @@ package io.argosy.cli.messages;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.Words;
 import io.argosy.cli.messages.LineSource.Line;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -87,12 +87,9 @@ final class Rows implements ManySends.Bodies {
             row.writeBytes(last.bytes());
         }
         if (cells.problem().isPresent()) {
-            throw new IOException(String.format(
-                    Locale.ROOT,
+            throw new IOException(Words.format(
                     "line %,d cannot be read: %s (read up to line %,d)",
-                    first.number(),
-                    cells.problem().get(),
-                    last.number()));
+                    first.number(), cells.problem().get(), last.number()));
         }
         return new Line(first.number(), last.number(), row.toByteArray(), row.size());
     }

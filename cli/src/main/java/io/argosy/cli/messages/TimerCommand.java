@@ -7,7 +7,6 @@ import io.argosy.admin.format.Json;
 import io.argosy.admin.query.CountTimers;
 import io.argosy.admin.query.ListTimers;
 import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.basics.DurationConverter;
 import io.argosy.cli.connection.OnBrokerGroup;
 import io.argosy.cli.connection.OnEachGroup;
 import io.argosy.cli.output.Table;
@@ -75,7 +74,6 @@ public final class TimerCommand extends CommandGroup {
         @Option(
                 names = "--per",
                 paramLabel = "DURATION",
-                converter = DurationConverter.class,
                 description = "Time interval of each row. Hours and days are aligned to UTC (default: 1m)")
         private Duration per = Duration.ofMinutes(1);
 

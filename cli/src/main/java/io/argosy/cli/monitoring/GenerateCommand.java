@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.health.Limit;
 import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.basics.DurationConverter;
 import io.argosy.server.ops.MetricList;
 import java.io.IOException;
 import java.io.InputStream;
@@ -93,7 +92,6 @@ public final class GenerateCommand extends CommandGroup {
         @Option(
                 names = "--late",
                 paramLabel = "DURATION",
-                converter = DurationConverter.class,
                 description = "Lag threshold: maximum age of a consumer group's oldest unread message (default: 15m)."
                         + " The lag alert fires when the age has been above the threshold for 5 minutes. A second"
                         + " alert warns you if the threshold is predicted to be reached within 30 minutes")

@@ -80,14 +80,9 @@ public final class Output {
         out.flush();
     }
 
-    /** The same, with what the fields tell of it. */
-    public <T> void one(String kind, T item, Fields<T> fields) {
-        one(kind, fields.json(item), () -> Table.of(fields, List.of(item)));
-    }
-
     /** The same, with what the fields tell of each item. */
     public <T> void list(String kind, List<T> items, Fields<T> fields) {
-        list(kind, items.stream().map(fields::json).toList(), () -> Table.of(fields, items));
+        list(new Listing<>(kind, items, fields));
     }
 
     private static String pretty(JsonNode node) {
@@ -103,7 +98,7 @@ public final class Output {
     }
 
     public <T> void list(Listing<T> rows) {
-        list(rows.itemKind(), rows.items(), rows.fields());
+        list(rows, () -> Table.of(rows.fields(), rows.items()));
     }
 
     public <T> void list(Listing<T> rows, Supplier<String> forPeople) {

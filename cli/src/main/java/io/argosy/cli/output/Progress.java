@@ -1,8 +1,8 @@
 package io.argosy.cli.output;
 
+import io.argosy.admin.format.Words;
 import java.io.PrintWriter;
 import java.time.Duration;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -55,7 +55,7 @@ public final class Progress implements AutoCloseable {
         int width = 0;
         try {
             while (!closed.await(1, TimeUnit.SECONDS)) {
-                String line = String.format(Locale.ROOT, "%,d %s, %,.0f/s", count(), what, perSecond());
+                String line = Words.format("%,d %s, %,.0f/s", count(), what, perSecond());
                 width = Math.max(width, line.length());
                 terminal.print("\r" + line + " ".repeat(width - line.length()));
                 terminal.flush();

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.FileProblem;
 import io.argosy.admin.format.Json;
+import io.argosy.admin.format.Words;
 import io.argosy.cli.basics.CommandGroup;
 import io.argosy.cli.output.OutputOptions;
 import io.argosy.wire.access.SettingsRules;
@@ -24,7 +25,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -178,8 +178,7 @@ public final class TlsCommand extends CommandGroup {
                     throw CommandFailure.failed("cannot create a certificate: " + e.getMessage());
                 }
                 made.add(folder.json("server-" + host).put("host", host));
-                text.append(String.format(
-                        Locale.ROOT,
+                text.append(Words.format(
                         "# for brokers and name servers on %s%nclient:%n  tls: preferred    # change to required once all"
                                 + " clients use TLS%n  tlsCertificate: %s%n  tlsKey: %s%n  tlsUsers: %s%n",
                         host,
@@ -187,11 +186,9 @@ public final class TlsCommand extends CommandGroup {
                         folder.key("server-" + host).toAbsolutePath(),
                         folder.certificate(AUTHORITY).toAbsolutePath()));
             }
-            text.append(String.format(
-                    Locale.ROOT,
+            text.append(Words.format(
                     "# clients must trust %s. Keep %s in a safe place: it is the CA's private key%n",
-                    folder.certificate(AUTHORITY),
-                    folder.key(AUTHORITY)));
+                    folder.certificate(AUTHORITY), folder.key(AUTHORITY)));
             common.output().list("Certificate", made, text::toString);
         }
     }
@@ -231,8 +228,7 @@ public final class TlsCommand extends CommandGroup {
             common.show(
                     "Certificate",
                     folder.json("user-" + user).put("user", user),
-                    () -> String.format(
-                            Locale.ROOT,
+                    () -> Words.format(
                             "argosy: --tls-ca %s --tls-certificate %s --tls-key %s%n",
                             folder.certificate(AUTHORITY),
                             folder.certificate("user-" + user),

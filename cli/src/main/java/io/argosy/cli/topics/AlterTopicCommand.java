@@ -5,10 +5,10 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.EachBrokerGroup.Part;
 import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.Words;
 import io.argosy.admin.query.Deleted;
 import io.argosy.admin.query.ListTopics;
 import io.argosy.admin.query.TopicPlaces;
-import io.argosy.cli.basics.DurationConverter;
 import io.argosy.cli.connection.OnEachGroup;
 import io.argosy.cli.output.Table;
 import io.argosy.client.ClusterDescription.Group;
@@ -23,7 +23,6 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -50,7 +49,6 @@ final class AlterTopicCommand extends OnEachGroup {
     @Option(
             names = "--retention",
             paramLabel = "DURATION",
-            converter = DurationConverter.class,
             description = "Retention period, from 1m to 3660d. If you shorten the period, the change takes effect"
                     + " after one hour, so that you can undo a mistake")
     private @Nullable Duration retention;
@@ -141,8 +139,7 @@ final class AlterTopicCommand extends OnEachGroup {
                 .map(AlterTopicResponse::getTopic)
                 .filter(topic -> topic.getOldRetentionUntilMillis() != 0)
                 .min(Comparator.comparingLong(TopicInfo::getOldRetentionUntilMillis))
-                .ifPresent(topic -> common.say(String.format(
-                        Locale.ROOT,
+                .ifPresent(topic -> common.say(Words.format(
                         "note: the retention period of topic %s becomes %s at %s. Messages that will then be deleted: %,d;"
                                 + " to keep them, run 'argosy topic alter --retention %s %s'",
                         name,

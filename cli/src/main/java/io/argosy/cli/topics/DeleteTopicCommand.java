@@ -7,6 +7,7 @@ import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.EachBrokerGroup.Part;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.Json;
+import io.argosy.admin.format.Words;
 import io.argosy.admin.query.Deleted;
 import io.argosy.cli.basics.Confirmation;
 import io.argosy.cli.connection.OnEachGroup;
@@ -20,7 +21,6 @@ import io.argosy.proto.v1.TopicType;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -87,10 +87,8 @@ final class DeleteTopicCommand extends OnEachGroup {
                 .setName(name)
                 .setForGood(forGood)
                 .build();
-        List<Part<DeleteTopicResponse>> answers = each.change(
-                admin,
-                places.stream().map(Part::group).toList(),
-                where -> admin.ask(where, stub -> stub.deleteTopic(request)));
+        List<Part<DeleteTopicResponse>> answers =
+                each.send(admin, places.stream().map(Part::group).toList(), stub -> stub.deleteTopic(request));
         List<Group> done = answers.stream().map(Part::group).toList();
         List<Part<DescribeTopicResponse>> deleted =
                 places.stream().filter(place -> done.contains(place.group())).toList();
@@ -136,7 +134,7 @@ final class DeleteTopicCommand extends OnEachGroup {
         common.tell(
                 "DeletedTopicGone",
                 Json.object().put("name", name).put("messages", messages),
-                "permanently purged deleted topic " + name + ": " + count(messages, "message"));
+                "permanently purged deleted topic " + name + ": " + Words.count(messages, "message"));
     }
 
     /** Deletions are not copied: a broker group that missed one would keep the topic. */
@@ -175,14 +173,10 @@ final class DeleteTopicCommand extends OnEachGroup {
 
     /** Nothing for a user without the right: it is then refused, and noted, for the deletion. */
     private DescribeTopicResponse describe(AdminClient admin, Group where) {
-        try {
-            return admin.at(where).describeTopic(name, true);
-        } catch (CommandFailure e) {
-            if (e.isRefused() && e.code().isEmpty()) {
-                return DescribeTopicResponse.getDefaultInstance();
-            }
-            throw e;
-        }
+        return CommandFailure.unless(
+                        e -> e.isRefused() && e.code().isEmpty(),
+                        () -> admin.at(where).describeTopic(name, true))
+                .orElse(DescribeTopicResponse.getDefaultInstance());
     }
 
     /** Also refuses what cannot be done before it asks for a confirmation. */
@@ -231,21 +225,17 @@ final class DeleteTopicCommand extends OnEachGroup {
     /** Such as "3 messages, 20 delayed messages and 1 open transaction". */
     private static String contents(DescribeTopicResponse topic) {
         List<String> parts = new ArrayList<>();
-        parts.add(count(BrokerGroupAdmin.messages(topic), "message"));
+        parts.add(Words.count(BrokerGroupAdmin.messages(topic), "message"));
         if (topic.getWaitingMessages() > 0) {
-            parts.add(count(topic.getWaitingMessages(), "delayed message"));
+            parts.add(Words.count(topic.getWaitingMessages(), "delayed message"));
         }
         if (topic.getOpenTransactions() > 0) {
-            parts.add(count(topic.getOpenTransactions(), "open transaction"));
+            parts.add(Words.count(topic.getOpenTransactions(), "open transaction"));
         }
         if (topic.getMoreWaiting()) {
             parts.add("possibly more pending messages");
         }
         String last = parts.remove(parts.size() - 1);
         return parts.isEmpty() ? last : String.join(", ", parts) + " and " + last;
-    }
-
-    private static String count(long number, String what) {
-        return String.format(Locale.ROOT, "%,d %s%s", number, what, number == 1 ? "" : "s");
     }
 }

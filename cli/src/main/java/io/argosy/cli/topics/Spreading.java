@@ -65,10 +65,7 @@ public final class Spreading {
                 "or restart the name servers if the broker group is permanently gone");
         Map<String, TopicReader> readers = new TreeMap<>();
         for (Part<DescribeTopicResponse> part : described) {
-            Optional<String> problem = problem(part.answer().getTopic());
-            if (problem.isPresent()) {
-                throw CommandFailure.refused(problem.get());
-            }
+            CommandFailure.refusedIf(problem(part.answer().getTopic()));
             CommandFailure.refusedIf(
                     !part.answer().getAllReaders(),
                     "broker group " + part.group().name() + " did not list all consumer groups of topic " + topic

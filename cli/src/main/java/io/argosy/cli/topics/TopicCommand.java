@@ -9,7 +9,6 @@ import io.argosy.admin.query.ListTopics;
 import io.argosy.admin.query.TopicPlaces;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.basics.DurationConverter;
 import io.argosy.cli.connection.OnEachGroup;
 import io.argosy.cli.output.Table;
 import io.argosy.client.ClusterDescription.Group;
@@ -84,7 +83,6 @@ public final class TopicCommand extends CommandGroup {
         @Option(
                 names = "--retention",
                 paramLabel = "DURATION",
-                converter = DurationConverter.class,
                 description = "Retention period, from 1m to 3660d (default: the broker setting topic.retention)."
                         + " Messages are kept for this long, whether or not they have been read. If the log is full,"
                         + " the oldest messages are deleted earlier; see --when-full")

@@ -315,10 +315,7 @@ final class SharedSettings {
 
     /** Whether another leader may take the change, or has done so. */
     private static boolean mayPass(CommandFailure failure) {
-        return failure.isPassing()
-                || failure.code()
-                        .filter(AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME::equals)
-                        .isPresent();
+        return failure.isPassing() || failure.isOutcomeUnknown();
     }
 
     private static OptionalLong changed(Optional<SettingsTable> table) {

@@ -15,7 +15,6 @@ import io.argosy.cli.basics.Confirmation;
 import io.argosy.cli.connection.CommonOptions;
 import io.argosy.cli.connection.OnCluster;
 import io.argosy.proto.v1.AccessMode;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.User;
 import io.argosy.wire.access.SettingsRules;
@@ -162,10 +161,7 @@ public final class UserCommand extends CommandGroup {
         try {
             SharedSettings.change(common, edit);
         } catch (CommandFailure e) {
-            if (given.isGiven()
-                    || e.code()
-                            .filter(AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME::equals)
-                            .isEmpty()) {
+            if (given.isGiven() || !e.isOutcomeUnknown()) {
                 throw e;
             }
             throw new CommandFailure(
@@ -212,9 +208,8 @@ public final class UserCommand extends CommandGroup {
                         .forEach(client -> addresses
                                 .computeIfAbsent(client.getUser(), user -> new HashSet<>())
                                 .add(Addresses.host(client.getAddress())));
-                admin.atOnce(admin.groups(), admin::describeEach).stream()
+                admin.atOnce(admin.groups(), admin::describeAll).stream()
                         .flatMap(said -> said.get().stream())
-                        .flatMap(said -> said.answer().stream())
                         .flatMap(own -> own.getOlderSecretsList().stream())
                         .forEach(used -> olderSecrets.merge(used.getUser(), used.getAgeMillis(), Math::min));
             }

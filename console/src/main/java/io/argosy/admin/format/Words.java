@@ -1,8 +1,9 @@
 package io.argosy.admin.format;
 
+import com.google.errorprone.annotations.FormatMethod;
 import java.util.Locale;
 
-/** Figures and names in the sentences of troubles. */
+/** Formats numbers, time spans and names for the sentences of commands and health issues. */
 public final class Words {
 
     private Words() {}
@@ -12,8 +13,14 @@ public final class Words {
         return number(value) + " " + thing + (value == 1 ? "" : "s");
     }
 
+    /** Formats the same way in every locale. */
+    @FormatMethod
+    public static String format(String format, Object... values) {
+        return String.format(Locale.ROOT, format, values);
+    }
+
     public static String number(long value) {
-        return String.format(Locale.ROOT, "%,d", value);
+        return format("%,d", value);
     }
 
     /** Roughly: things are late by seconds or by a year. */
@@ -32,9 +39,7 @@ public final class Words {
     }
 
     public static String rate(double perSecond) {
-        return perSecond > 0 && perSecond < 10
-                ? String.format(Locale.ROOT, "%.1f", perSecond)
-                : number(Math.round(perSecond));
+        return perSecond > 0 && perSecond < 10 ? format("%.1f", perSecond) : number(Math.round(perSecond));
     }
 
     /**

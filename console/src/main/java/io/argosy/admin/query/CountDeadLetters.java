@@ -110,15 +110,12 @@ public record CountDeadLetters(String group) implements Query.Admin<Listing<Coun
                 ListDeadLettersRequest.newBuilder().setGroup(group).setSql(LetterProperties.RETURNS + " IS NOT NULL");
         long letters = 0;
         for (int pages = 0; pages < PAGES_MAX; pages++) {
-            ListDeadLettersResponse page;
-            try {
-                page = admin.ask(where, stub -> stub.listDeadLetters(request.build()));
-            } catch (CommandFailure e) {
-                if (!e.isRefused()) {
-                    throw e;
-                }
+            var readable = CommandFailure.unless(
+                    CommandFailure::isRefused, () -> admin.ask(where, stub -> stub.listDeadLetters(request.build())));
+            if (readable.isEmpty()) {
                 return Optional.empty();
             }
+            ListDeadLettersResponse page = readable.get();
             letters = Math.min(waiting, letters + page.getLettersCount());
             int queueId = request.getQueueId();
             if (queueId < page.getEndOffsetsCount() && page.getNextOffset() < page.getEndOffsets(queueId)) {

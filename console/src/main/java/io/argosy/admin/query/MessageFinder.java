@@ -5,7 +5,6 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.EachBrokerGroup.Part;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.FindMessagesRequest;
 import io.argosy.proto.v1.FindMessagesResponse;
 import io.argosy.proto.v1.FoundMessage;
@@ -15,7 +14,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.BinaryOperator;
 import java.util.regex.Pattern;
 
@@ -119,7 +117,7 @@ public final class MessageFinder {
             return admin.ask(group, stub -> stub.findMessages(request));
         } catch (CommandFailure e) {
             // As "not found" it would be left out in silence, as if it had no such message.
-            if (isInAllTopics(request) && e.code().equals(Optional.of(AdminCode.ADMIN_CODE_NOT_FOUND))) {
+            if (isInAllTopics(request) && e.isMissing()) {
                 throw CommandFailure.unreachable("broker group " + group.name()
                         + " runs an older version that can search only one topic at a time: specify the topic");
             }

@@ -110,8 +110,7 @@ public record WhatIsLeft(
     /** Each replica passes sends on by itself. */
     private static SortedMap<String, Duration> passed(Group group, AdminClient admin) {
         SortedMap<String, Duration> passed = new TreeMap<>();
-        admin.describeEach(group).stream()
-                .flatMap(said -> said.answer().stream())
+        admin.describeAll(group).stream()
                 .flatMap(replica -> replica.getPassedProducersList().stream())
                 .forEach(producer -> passed.merge(
                         producer.getClientId(),
