@@ -6,13 +6,13 @@ import static picocli.CommandLine.Model.UsageMessageSpec.SECTION_KEY_OPTION_LIST
 import static picocli.CommandLine.Model.UsageMessageSpec.SECTION_KEY_PARAMETER_LIST_HEADING;
 import static picocli.CommandLine.Model.UsageMessageSpec.SECTION_KEY_SYNOPSIS;
 
-import io.argosy.admin.format.Words;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
@@ -121,7 +121,7 @@ final class CommandHelp {
 
     static List<String> examples(CommandSpec command) {
         return Arrays.stream(command.usageMessage().footer())
-                .map(line -> Words.format(line))
+                .map(line -> String.format(Locale.ROOT, line))
                 .toList();
     }
 

@@ -23,6 +23,8 @@ import io.argosy.admin.query.ListClients;
 import io.argosy.admin.query.ListDeleted;
 import io.argosy.admin.query.ListTimers;
 import io.argosy.admin.query.ListTransactions;
+import io.argosy.admin.query.Listing;
+import io.argosy.client.ClusterDescription;
 import io.argosy.console.Known.Group;
 import io.argosy.console.Known.Topic;
 import io.argosy.proto.v1.FindMessagesRequest;
@@ -31,12 +33,13 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** Answers the pages: lists in pieces, from what is known already; one thing by asking the cluster. */
 final class Api {
@@ -65,7 +68,7 @@ final class Api {
     private final MessageAnswers messages;
     private final Commands commands;
     private final Jobs jobs;
-    private final Lately clients;
+    private final Lately<Listing<ListClients.Row>> clients;
     private final InstantSource clock;
     private final Supplier<Known> sight;
     private final String user;
@@ -84,7 +87,7 @@ final class Api {
         this.reader = reader;
         this.messages = new MessageAnswers(reader);
         this.commands = backend.commands();
-        this.clients = new Lately(reader, new ListClients(""), System::nanoTime);
+        this.clients = new Lately<>(reader, new ListClients(""), System::nanoTime);
         this.clock = clock;
     }
 
@@ -116,10 +119,7 @@ final class Api {
             return new Reply(known.problem().isEmpty() ? 202 : 200, answer);
         }
         ArrayNode brokerGroups = answer.putArray("brokerGroups");
-        known.cluster()
-                .orElseThrow()
-                .path("groups")
-                .forEach(group -> brokerGroups.add(group.path("name").asText()));
+        known.cluster().orElseThrow().groups().forEach(group -> brokerGroups.add(group.name()));
         if (known.down() && (ASKED.contains(page) || !thing.isEmpty())) {
             // The question would take its whole time.
             return new Reply(200, answer.put("failed", known.problem().orElseThrow()));
@@ -188,7 +188,7 @@ final class Api {
                     answer.set("list", reader.json(new ListTransactions(false, TRANSACTIONS_MAX)));
                 }
                 case "cluster" -> {
-                    answer.set("cluster", known.cluster().orElseThrow());
+                    answer.set("cluster", known.cluster().orElseThrow().json());
                     whatIsLeft(answer, known.cluster().orElseThrow());
                     ArrayNode listed = answer.putArray("troubles");
                     troubles.stream()
@@ -208,11 +208,10 @@ final class Api {
 
     /** The last ones that were deleted, and how many there are. */
     private void deleted(ObjectNode answer, Deleted.Kind kind) {
-        JsonNode all = reader.json(new ListDeleted(kind)).path("items");
-        ArrayNode shown = answer.putObject(kind.command).put("all", all.size()).putArray("items");
-        for (int i = 0; i < Math.min(all.size(), DELETED_SHOWN); i++) {
-            shown.add(all.get(i));
-        }
+        Listing<Deleted> all = reader.report(new ListDeleted(kind));
+        ArrayNode shown =
+                answer.putObject(kind.command).put("all", all.items().size()).putArray("items");
+        all.items().stream().limit(DELETED_SHOWN).map(all::json).forEach(shown::add);
     }
 
     /**
@@ -220,14 +219,9 @@ final class Api {
      * that sees the next messages alone.
      */
     private JsonNode hours() {
-        try {
-            return reader.json(new CountTimers(Duration.ofMinutes(15), 96));
-        } catch (CommandFailure e) {
-            if (e.isPermanent()) {
-                return Json.object();
-            }
-            throw e;
-        }
+        return CommandFailure.unless(
+                        CommandFailure::isPermanent, () -> reader.json(new CountTimers(Duration.ofMinutes(15), 96)))
+                .orElseGet(Json::object);
     }
 
     /** @param request with the words of a command; its answer says how it ended */
@@ -266,13 +260,14 @@ final class Api {
     }
 
     /** In broker groups that are leaving, by their names; those that do not tell are left out. */
-    private void whatIsLeft(ObjectNode answer, JsonNode cluster) {
+    private void whatIsLeft(ObjectNode answer, Known.Status cluster) {
         ObjectNode left = answer.putObject("left");
-        if (cluster.path("groups").findValuesAsText("leaving").contains("true")) {
-            for (JsonNode group : reader.json(new ListBrokerGroups()).path("items")) {
-                if (group.has("left")) {
-                    left.set(group.path("name").asText(), group.path("left"));
-                }
+        if (cluster.groups().stream().anyMatch(ClusterDescription.Group::leaving)) {
+            for (ListBrokerGroups.Row row :
+                    reader.report(new ListBrokerGroups()).items()) {
+                row.left()
+                        .ifPresent(data ->
+                                left.set(row.group().name(), data.fields().array(data.items())));
             }
         }
     }
@@ -359,9 +354,9 @@ final class Api {
         if (counted.equals(query.get("counted"))) {
             return;
         }
-        JsonNode reasons = reader.json(new CountFailureReasons(group, CountFailureReasons.COUNT_DEFAULT));
-        answer.set("letters", reasons);
-        if (reasons.path("letters").asLong() > 0) {
+        var reasons = reader.report(new CountFailureReasons(group, CountFailureReasons.COUNT_DEFAULT));
+        answer.set("letters", reasons.document());
+        if (reasons.stored() > 0) {
             var newest = FindMessagesRequest.newBuilder().setNewestFirst(true);
             answer.set(
                     "newest",
@@ -375,14 +370,15 @@ final class Api {
     }
 
     private void group(ObjectNode answer, Known known, String name, Map<String, String> query) {
-        answer.set("group", reader.json(new DescribeGroup(name)));
+        DescribeGroup.Result described = reader.report(new DescribeGroup(name));
+        answer.set("group", described.document());
         Optional<Group> seen = known.group(name);
         if (seen.isPresent()) {
             answer.set("figures", Lists.json(seen.get()));
             ArrayNode reasons = answer.putArray("reasons");
-            JsonNode clients = clientsOf(name);
+            List<ListClients.Row> clients = clientsOf(name);
             if (seen.get().state() != GroupState.UNKNOWN) {
-                GroupFacts facts = seen.get().facts().with(GroupFacts.left(clients), answer.path("group"));
+                GroupFacts facts = seen.get().facts().with(ListClients.disconnected(clients), described.merged());
                 GroupTroubles.explain(facts, known.letters(), known.ofCluster())
                         .forEach(reason -> reasons.add(reason.json()));
             }
@@ -399,52 +395,41 @@ final class Api {
     }
 
     /** Who reads, and who has left; nothing if the cluster cannot tell. */
-    private JsonNode clientsOf(String group) {
-        try {
-            return reader.json(new ListClients(group));
-        } catch (CommandFailure e) {
-            return Json.object(); // No leader, or older brokers: the rest is worth showing all the same.
-        }
+    private List<ListClients.Row> clientsOf(String group) {
+        // Without a leader, or with older brokers, the rest of the page is still worth showing.
+        return CommandFailure.unless(
+                        any -> true, () -> reader.report(new ListClients(group)).items())
+                .orElse(List.of());
     }
 
     /** Messages a second that each gets, of all broker groups. */
-    private static void members(ObjectNode members, JsonNode clients) {
-        for (JsonNode client : clients.path("items")) {
-            if (client.has("takenPerSecond") && !client.has("leftAt")) {
-                String name = client.path("name").asText();
-                members.put(
-                        name,
-                        members.path(name).asDouble()
-                                + client.path("takenPerSecond").asDouble());
-            }
+    private static void members(ObjectNode members, List<ListClients.Row> clients) {
+        Map<String, Double> rates = new LinkedHashMap<>();
+        for (ListClients.Row row : clients) {
+            row.takenPerSecond()
+                    .filter(rate -> row.isHere())
+                    .ifPresent(rate -> rates.merge(row.client().getClientId(), rate, Double::sum));
         }
+        rates.forEach(members::put);
     }
 
     /** A client has a line for each broker group that it is connected to. */
     private void clients(ObjectNode answer, Map<String, String> query) {
-        List<JsonNode> found = new ArrayList<>();
-        Set<String> connected = new HashSet<>();
-        for (JsonNode client : clients.json().path("items")) {
-            boolean hasLooked =
-                    client.has("leftAt") && client.path("group").asText().equals(QueueReading.READER_GROUP);
-            if (!hasLooked && Lists.has(nameAndGroup(client), query.getOrDefault("find", ""))) {
-                found.add(client);
-                if (!client.has("leftAt")) {
-                    connected.add(client.path("name").asText());
-                }
-            }
-        }
+        Listing<ListClients.Row> all = clients.get();
+        List<ListClients.Row> found = all.items().stream()
+                .filter(row -> row.isHere() || !row.client().getGroup().equals(QueueReading.READER_GROUP))
+                .filter(row -> Lists.has(nameAndGroup(row), query.getOrDefault("find", "")))
+                .toList();
+        Set<String> connected = found.stream()
+                .filter(ListClients.Row::isHere)
+                .map(row -> row.client().getClientId())
+                .collect(Collectors.toSet());
         answer.put("connected", connected.size());
-        Lists.list(
-                answer,
-                found,
-                query,
-                Api::nameAndGroup,
-                Comparator.comparing((JsonNode client) -> client.has("leftAt")).thenComparing(Api::nameAndGroup),
-                client -> (ObjectNode) client);
+        Comparator<ListClients.Row> order = Comparator.comparing(row -> !row.isHere());
+        Lists.list(answer, found, query, Api::nameAndGroup, order.thenComparing(Api::nameAndGroup), all::json);
     }
 
-    private static String nameAndGroup(JsonNode client) {
-        return client.path("name").asText() + " " + client.path("group").asText();
+    private static String nameAndGroup(ListClients.Row row) {
+        return row.client().getClientId() + " " + row.client().getGroup();
     }
 }

@@ -6,38 +6,46 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.ExitCodes;
 import io.argosy.admin.query.Query;
+import io.argosy.admin.query.Report;
 import io.argosy.client.ArgosyException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /** Runs queries of the admin library on the console's cluster. Thread-safe. */
-@FunctionalInterface
 public interface ClusterReader {
 
     /**
      * @param whole whether every broker group responded
      * @param warnings the notes beside the result, such as which broker group was skipped
      */
-    record Response(JsonNode json, boolean whole, String warnings) {}
+    record Response<R>(R report, boolean whole, String warnings) {}
 
     /** @throws CommandFailure if there is no result */
-    Response read(Query<?> query);
+    <R extends Report> Response<R> read(Query<R> query);
 
+    default <R extends Report> R report(Query<R> query) {
+        return read(query).report();
+    }
+
+    /** Returns a result that goes to the browser unchanged. */
     default JsonNode json(Query<?> query) {
-        return read(query).json();
+        return report(query).document();
     }
 
     static ClusterReader of(ClusterAccess cluster) {
-        return query -> {
-            List<String> warnings = new ArrayList<>();
-            EachBrokerGroup each = new EachBrokerGroup(warnings::add);
-            try {
-                JsonNode document = query.run(cluster, each).document();
-                return new Response(
-                        document, each.exitCode() == ExitCodes.OK, String.join(System.lineSeparator(), warnings));
-            } catch (ArgosyException e) {
-                throw CommandFailure.of(e, Optional.of(cluster));
+        return new ClusterReader() {
+            @Override
+            public <R extends Report> Response<R> read(Query<R> query) {
+                List<String> warnings = new ArrayList<>();
+                EachBrokerGroup each = new EachBrokerGroup(warnings::add);
+                try {
+                    R report = query.run(cluster, each);
+                    return new Response<>(
+                            report, each.exitCode() == ExitCodes.OK, String.join(System.lineSeparator(), warnings));
+                } catch (ArgosyException e) {
+                    throw CommandFailure.of(e, Optional.of(cluster));
+                }
             }
         };
     }

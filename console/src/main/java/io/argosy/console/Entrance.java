@@ -74,8 +74,8 @@ final class Entrance {
         }
         Backend backend = users.as(user, secret);
         try {
-            JsonNode caller = backend.reader().json(new DescribeCaller());
-            if (!caller.path("user").asText().equals(user)) {
+            var caller = backend.reader().report(new DescribeCaller()).caller();
+            if (!caller.getUser().equals(user)) {
                 // The console's own certificate may speak for it where the user's name cannot be signed with.
                 return new Api.Reply(403, Api.error("there is no such user"));
             }

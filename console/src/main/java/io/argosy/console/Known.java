@@ -1,8 +1,10 @@
 package io.argosy.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.admin.format.Json;
 import io.argosy.admin.health.GroupFacts;
 import io.argosy.admin.health.GroupFacts.Speed;
+import io.argosy.admin.health.GroupRow;
 import io.argosy.admin.health.GroupState;
 import io.argosy.admin.health.GroupSum;
 import io.argosy.admin.health.GroupTroubles;
@@ -10,6 +12,9 @@ import io.argosy.admin.health.LetterSum;
 import io.argosy.admin.health.Rates;
 import io.argosy.admin.health.Trouble;
 import io.argosy.admin.health.TroubleKind;
+import io.argosy.admin.query.DescribeCluster;
+import io.argosy.admin.query.ListTopics;
+import io.argosy.client.ClusterDescription;
 import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +28,7 @@ import java.util.function.Function;
  * What the console saw of the cluster last.
  *
  * @param atMillis when
- * @param cluster as {@code argosy cluster status --no-groups -o json} prints it; absent if nothing answered yet
+ * @param cluster empty if no server has responded yet
  * @param letters of all consumer groups that have a topic for dead letters, deleted ones as well
  * @param lacks which broker groups have not answered, in the command's words; empty if all have
  * @param problem why newer figures are missing; empty if they are not
@@ -31,7 +36,7 @@ import java.util.function.Function;
  */
 record Known(
         long atMillis,
-        Optional<JsonNode> cluster,
+        Optional<Status> cluster,
         List<Topic> topics,
         List<Group> groups,
         List<LetterSum> letters,
@@ -54,12 +59,12 @@ record Known(
     }
 
     /** Replicas may tell how they are while nothing else is known. */
-    Known withCluster(JsonNode status) {
+    Known withCluster(Status status) {
         return new Known(atMillis, Optional.of(status), topics, groups, letters, lacks, problem, down);
     }
 
     List<Trouble> ofCluster() {
-        return cluster.map(status -> Trouble.of(status.path("troubles"))).orElse(List.of());
+        return cluster.map(Status::troubles).orElse(List.of());
     }
 
     /** All there are, the worst first. Without a broker that is the only one: what was seen before may be over. */
@@ -80,7 +85,7 @@ record Known(
      *
      * @param seen as {@code argosy cluster status} tells it to them
      */
-    Known only(JsonNode seen, Set<String> topicNames, Set<String> groupNames) {
+    Known only(Status seen, Set<String> topicNames, Set<String> groupNames) {
         return new Known(
                 atMillis,
                 Optional.of(seen),
@@ -145,7 +150,7 @@ record Known(
      */
     record Topic(
             String name,
-            JsonNode row,
+            ListTopics.Row row,
             List<String> brokerGroups,
             int queues,
             OptionalLong messages,
@@ -164,7 +169,7 @@ record Known(
     record Group(
             GroupFacts facts,
             boolean whole,
-            List<JsonNode> rows,
+            List<GroupRow> rows,
             List<Speed> speeds,
             OptionalLong letters,
             List<String> topics,
@@ -181,7 +186,7 @@ record Known(
         }
 
         List<String> brokerGroups() {
-            return GroupSum.brokerGroups(rows);
+            return rows.stream().map(GroupRow::brokerGroup).toList();
         }
 
         /** With the state and the figures that it has in one of its topics. */
@@ -193,8 +198,17 @@ record Known(
             List<Speed> its = speeds.stream()
                     .filter(speed -> toldApart && speed.topic().equals(topic))
                     .toList();
-            GroupSum seen = GroupSum.of(GroupSum.inTopic(rows, topic));
+            GroupSum seen = GroupSum.inTopic(rows, topic);
             return new Group(GroupFacts.of(name(), seen).measured(its), whole, rows, its, letters, topics, past);
+        }
+    }
+
+    /** @param json the status for the cluster page */
+    record Status(List<ClusterDescription.Group> groups, List<Trouble> troubles, JsonNode json) {
+        static final Status HIDDEN = new Status(List.of(), List.of(), Json.object());
+
+        static Status of(DescribeCluster.Result status) {
+            return new Status(status.cluster().groups(), status.health().troubles(), status.document());
         }
     }
 }

@@ -86,8 +86,8 @@ final class Lists {
         ObjectNode node = Json.object()
                 .put("name", topic.name())
                 .put("queues", topic.queues())
-                .put("type", topic.row().path("type").asText())
-                .put("retentionMillis", topic.row().path("retentionMillis").asLong());
+                .put("type", topic.row().type())
+                .put("retentionMillis", topic.row().topic().settings().getRetentionMillis());
         put(node, "messages", topic.messages());
         put(node, "rate", topic.rate());
         topic.brokerGroups().forEach(node.putArray("brokerGroups")::add);

@@ -1,16 +1,18 @@
 package io.argosy.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.query.ExplainMessage;
 import io.argosy.admin.query.FindMessages;
+import io.argosy.admin.query.ShownMessage;
 import io.argosy.console.Known.Topic;
 import io.argosy.proto.v1.FindMessagesRequest;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 
 /** Single messages, for the pages. */
 final class MessageAnswers {
@@ -37,8 +39,7 @@ final class MessageAnswers {
         if (topic.isEmpty() && key.isEmpty()) {
             return;
         }
-        known.topic(topic)
-                .ifPresent(found -> answer.put("type", found.row().path("type").asText()));
+        known.topic(topic).ifPresent(found -> answer.put("type", found.row().type()));
         int skip = skip(query);
         var filter = FindMessagesRequest.newBuilder()
                 .setTopic(topic)
@@ -48,11 +49,12 @@ final class MessageAnswers {
         String from = zoned(query.getOrDefault("from", ""));
         String to = zoned(query.getOrDefault("to", ""));
         // One extra message shows whether there is another page.
-        ClusterReader.Response found = reader.read(new FindMessages(filter.build(), from, to, skip + Lists.PAGE + 1));
-        List<JsonNode> items = new ArrayList<>();
-        found.json().path("items").forEach(items::add);
+        var found = reader.read(new FindMessages(filter.build(), from, to, skip + Lists.PAGE + 1));
+        List<ShownMessage> items = found.report().found().messages();
         int end = Math.min(items.size(), skip + Lists.PAGE);
-        answer.put("whole", found.whole()).putArray("messages").addAll(items.subList(Math.min(skip, end), end));
+        JsonNode all = found.report().json().path("items");
+        ArrayNode page = answer.put("whole", found.whole()).putArray("messages");
+        IntStream.range(skip, end).forEach(index -> page.add(all.get(index)));
         if (items.size() > end) {
             older(answer.putObject("older"), items.subList(0, end));
         }
@@ -62,10 +64,10 @@ final class MessageAnswers {
      * Where the next page begins: with the last time on this one, of which some were shown. Many messages have the same
      * time, since they are stored in batches.
      */
-    private static void older(ObjectNode older, List<JsonNode> seen) {
-        Instant last = storedAt(seen.get(seen.size() - 1));
+    private static void older(ObjectNode older, List<ShownMessage> seen) {
+        Instant last = seen.get(seen.size() - 1).storedAt();
         String to = last.plusMillis(1).toString();
-        long shown = seen.stream().filter(each -> storedAt(each).equals(last)).count();
+        long shown = seen.stream().filter(each -> each.storedAt().equals(last)).count();
         older.put("to", to).put("skip", shown);
     }
 
@@ -73,10 +75,6 @@ final class MessageAnswers {
     private static String zoned(String time) {
         return time.replaceFirst("^\\d{4}-\\d\\d-\\d\\d$", "$0T00:00")
                 .replaceFirst("^(\\d{4}-\\d\\d-\\d\\d)[T ]([\\d:.]+)$", "$1T$2Z");
-    }
-
-    private static Instant storedAt(JsonNode message) {
-        return Instant.parse(message.path("storedAt").asText());
     }
 
     /** Of those with the last time before {@code to}, how many were on pages before this one. */

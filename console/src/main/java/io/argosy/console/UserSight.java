@@ -1,14 +1,15 @@
 package io.argosy.console;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.format.Json;
+import io.argosy.admin.health.GroupRow;
+import io.argosy.admin.query.DescribeCluster;
 import io.argosy.admin.query.ListGroups;
 import io.argosy.admin.query.ListTopics;
-import java.util.HashSet;
+import io.argosy.admin.query.Listing;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * What the console knows of the cluster, as far as a user may see it. The cluster judges that: its lists, asked as the
@@ -17,16 +18,16 @@ import java.util.function.Supplier;
 final class UserSight implements Supplier<Known> {
 
     private final Watcher watcher;
-    private final Lately cluster;
-    private final Lately topics;
-    private final Lately groups;
+    private final Lately<DescribeCluster.Result> cluster;
+    private final Lately<Listing<ListTopics.Row>> topics;
+    private final Lately<Listing<GroupRow>> groups;
 
     /** @param reader as the user */
     UserSight(Watcher watcher, ClusterReader reader, LongSupplier nanoClock) {
         this.watcher = watcher;
-        this.cluster = new Lately(reader, Watcher.STATUS, nanoClock);
-        this.topics = new Lately(reader, new ListTopics(), nanoClock);
-        this.groups = new Lately(reader, new ListGroups(), nanoClock);
+        this.cluster = new Lately<>(reader, Watcher.STATUS, nanoClock);
+        this.topics = new Lately<>(reader, new ListTopics(), nanoClock);
+        this.groups = new Lately<>(reader, new ListGroups(), nanoClock);
     }
 
     @Override
@@ -37,18 +38,15 @@ final class UserSight implements Supplier<Known> {
         }
         if (all.down()) {
             // No broker is there to judge what the user may see.
-            return all.only(Json.object(), Set.of(), Set.of());
+            return all.only(Known.Status.HIDDEN, Set.of(), Set.of());
         }
         try {
-            return all.only(cluster.json(), names(topics.json()), names(groups.json()));
+            return all.only(
+                    Known.Status.of(cluster.get()),
+                    topics.get().items().stream().map(row -> row.topic().name()).collect(Collectors.toSet()),
+                    groups.get().items().stream().map(GroupRow::name).collect(Collectors.toSet()));
         } catch (CommandFailure e) {
             return Known.NOTHING.withProblem(e.getMessage(), false);
         }
-    }
-
-    private static Set<String> names(JsonNode list) {
-        Set<String> names = new HashSet<>();
-        list.path("items").forEach(item -> names.add(item.path("name").asText()));
-        return names;
     }
 }

@@ -1,9 +1,9 @@
 package io.argosy.console;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.health.GroupFacts;
 import io.argosy.admin.health.GroupFacts.Speed;
+import io.argosy.admin.health.GroupRow;
 import io.argosy.admin.health.GroupSum;
 import io.argosy.admin.health.GroupSum.Counter;
 import io.argosy.admin.health.LetterSum;
@@ -17,6 +17,9 @@ import io.argosy.admin.query.ListGroups;
 import io.argosy.admin.query.ListTopics;
 import io.argosy.console.Known.Group;
 import io.argosy.console.Known.Topic;
+import io.argosy.proto.v1.AccessMode;
+import io.argosy.proto.v1.GroupFigures;
+import io.argosy.proto.v1.TopicFigures;
 import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -61,10 +64,10 @@ final class Watcher implements AutoCloseable {
     private final Map<String, Rates> rates = new HashMap<>();
 
     /** Of each consumer group in each broker group, what was seen of it last. */
-    private final Map<String, JsonNode> before = new HashMap<>();
+    private final Map<String, GroupRow> before = new HashMap<>();
 
     /** What the lists told of dead letters when these were counted last. */
-    private List<JsonNode> letterSigns = List.of();
+    private List<Object> letterSigns = List.of();
 
     private List<LetterSum> lettersCounted = List.of();
 
@@ -132,10 +135,7 @@ final class Watcher implements AutoCloseable {
     /** As it was before, if the cluster does not tell now. */
     private void lookAtAccess() {
         try {
-            guarded = !reader.json(new DescribeCaller())
-                    .path("access")
-                    .asText("off")
-                    .equals("off");
+            guarded = reader.report(new DescribeCaller()).caller().getAccess() != AccessMode.ACCESS_MODE_OFF;
             knowsAccess = true;
         } catch (CommandFailure e) {
             if (!knowsAccess) {
@@ -151,21 +151,21 @@ final class Watcher implements AutoCloseable {
         boolean hasBroker = false;
         try {
             lookAtAccess();
-            JsonNode cluster = reader.json(STATUS);
+            Known.Status cluster = Known.Status.of(reader.report(STATUS));
             old = old.atMillis() == 0 ? old : old.withCluster(cluster);
             requireBroker(cluster);
             hasBroker = true;
-            ClusterReader.Response topics = reader.read(new ListTopics());
-            ClusterReader.Response groups = reader.read(new ListGroups());
+            var topics = reader.read(new ListTopics());
+            var groups = reader.read(new ListGroups());
             boolean whole = topics.whole() && groups.whole();
             long nowMillis = clock.millis();
             List<LetterSum> letters =
-                    letters(topics.json().path("items"), groups.json().path("items"));
+                    letters(topics.report().items(), groups.report().items());
             Known next = new Known(
                     nowMillis,
                     Optional.of(cluster),
-                    topics(topics.json().path("items"), nowMillis, whole),
-                    groups(groups.json().path("items"), letters, nowMillis, whole),
+                    topics(topics.report().items(), nowMillis, whole),
+                    groups(groups.report().items(), letters, nowMillis, whole),
                     letters,
                     whole ? Optional.empty() : Optional.of(groups.whole() ? topics.warnings() : groups.warnings()),
                     Optional.empty(),
@@ -183,19 +183,19 @@ final class Watcher implements AutoCloseable {
     }
 
     /** Without one, each further question would take its whole time. */
-    private static void requireBroker(JsonNode cluster) {
-        List<String> gone = Trouble.of(cluster.path("troubles")).stream()
+    private static void requireBroker(Known.Status cluster) {
+        List<String> gone = cluster.troubles().stream()
                 .filter(trouble -> trouble.kind() == TroubleKind.NO_BROKER)
                 .map(Trouble::line)
                 .toList();
-        if (!gone.isEmpty() && gone.size() >= cluster.path("groups").size()) {
+        if (!gone.isEmpty() && gone.size() >= cluster.groups().size()) {
             throw CommandFailure.unreachable(String.join("; ", gone));
         }
     }
 
-    private List<Topic> topics(JsonNode items, long nowMillis, boolean whole) {
+    private List<Topic> topics(List<ListTopics.Row> items, long nowMillis, boolean whole) {
         List<Topic> topics = new ArrayList<>();
-        GroupSum.byName(items).forEach((name, rows) -> {
+        GroupSum.groupBy(items, row -> row.topic().name()).forEach((name, rows) -> {
             // Of each broker group: what one of them lacks for a moment must not look like messages that come at once.
             List<OptionalDouble> measured =
                     rows.stream().map(row -> written(row, nowMillis)).toList();
@@ -204,30 +204,36 @@ final class Watcher implements AutoCloseable {
             if (whole) {
                 rate.ifPresent(value -> past.add(nowMillis, value));
             }
+            List<TopicFigures> figures =
+                    rows.stream().flatMap(row -> row.topic().figures().stream()).toList();
+            long messages =
+                    figures.stream().mapToLong(TopicFigures::getMessages).sum();
             topics.add(new Topic(
                     name,
                     rows.get(0),
-                    GroupSum.brokerGroups(rows),
-                    (int) GroupSum.sum(rows, "queues"),
-                    GroupSum.known(rows, "messages"),
+                    rows.stream().map(ListTopics.Row::brokerGroup).toList(),
+                    rows.stream()
+                            .mapToInt(row -> row.topic().settings().getQueueCount())
+                            .sum(),
+                    figures.size() < rows.size() ? OptionalLong.empty() : OptionalLong.of(messages),
                     rate,
                     past));
         });
         return topics;
     }
 
-    private OptionalDouble written(JsonNode row, long nowMillis) {
-        String key = key("topic ", row);
-        if (!row.has("written")) {
+    private OptionalDouble written(ListTopics.Row row, long nowMillis) {
+        String key = "topic " + row.topic().name() + " " + row.brokerGroup();
+        if (row.topic().figures().isEmpty()) {
             rates.remove(key);
             return OptionalDouble.empty();
         }
         Rates rate = rates.computeIfAbsent(key, first -> new Rates());
-        rate.add(nowMillis, row.path("written").asLong(), 0);
+        rate.add(nowMillis, row.topic().figures().get().getWritten(), 0);
         return rate.one();
     }
 
-    private List<Group> groups(JsonNode items, List<LetterSum> letters, long nowMillis, boolean whole) {
+    private List<Group> groups(List<GroupRow> items, List<LetterSum> letters, long nowMillis, boolean whole) {
         Map<String, OptionalLong> waiting = new HashMap<>();
         letters.forEach(each -> waiting.put(each.group(), each.waiting()));
         List<Group> groups = new ArrayList<>();
@@ -242,23 +248,19 @@ final class Watcher implements AutoCloseable {
     }
 
     /** Counting reads letters: it is done again only when some have come, have gone back or were deleted. */
-    private List<LetterSum> letters(JsonNode topics, JsonNode groups) {
-        List<JsonNode> signs = new ArrayList<>();
-        for (JsonNode row : topics) {
-            if (text(row, "name").startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
-                signs.add(row);
-            }
-        }
-        for (JsonNode row : groups) {
-            if (text(row, "name").startsWith(ResourceNames.REDRIVE_PREFIX)) {
-                signs.add(row.path("done"));
-            }
-        }
+    private List<LetterSum> letters(List<ListTopics.Row> topics, List<GroupRow> groups) {
+        List<Object> signs = new ArrayList<>();
+        topics.stream()
+                .filter(row -> row.topic().name().startsWith(ResourceNames.DEAD_LETTER_PREFIX))
+                .forEach(signs::add);
+        groups.stream()
+                .filter(row -> row.name().startsWith(ResourceNames.REDRIVE_PREFIX))
+                .forEach(row -> signs.add(row.group().figures().map(GroupFigures::getDone)));
         if (signs.equals(letterSigns)) {
             return lettersCounted;
         }
-        ClusterReader.Response told = reader.read(new CountDeadLetters(""));
-        List<LetterSum> counted = LetterSum.of(told.json().path("items"));
+        var told = reader.read(new CountDeadLetters(""));
+        List<LetterSum> counted = CountDeadLetters.sums(told.report().items());
         if (told.whole()) {
             letterSigns = signs;
             lettersCounted = counted;
@@ -266,11 +268,11 @@ final class Watcher implements AutoCloseable {
         return counted;
     }
 
-    private Group group(String name, List<JsonNode> rows, OptionalLong letters, long nowMillis, boolean whole) {
+    private Group group(String name, List<GroupRow> rows, OptionalLong letters, long nowMillis, boolean whole) {
         GroupSum seen = GroupSum.of(rows);
         boolean moved = false;
-        for (JsonNode row : rows) {
-            JsonNode last = before.put(key("group ", row), row);
+        for (GroupRow row : rows) {
+            GroupRow last = before.put("group " + name + " " + row.brokerGroup(), row);
             moved |= last != null && isMoved(last, row);
         }
         List<Speed> speeds = new ArrayList<>();
@@ -289,22 +291,20 @@ final class Watcher implements AutoCloseable {
             past.add(nowMillis, (double) facts.lag());
         }
         Set<String> topics = new LinkedHashSet<>();
-        rows.forEach(row -> row.path("topics").forEach(topic -> topics.add(topic.asText())));
+        rows.forEach(row -> topics.addAll(row.figures().getTopicsList()));
         return new Group(facts, whole, rows, speeds, letters, List.copyOf(topics), past);
     }
 
     /** Whether the figures have changed by something else than messages that arrive and are taken. */
-    private static boolean isMoved(JsonNode last, JsonNode row) {
-        boolean deserted =
-                last.path("clients").asInt() == 0 && row.path("clients").asInt() == 0;
-        return !last.path("topics").equals(row.path("topics")) // An old topic brings all its messages at once.
-                || row.path("deletedUnread").asLong()
-                        < last.path("deletedUnread").asLong()
-                || (deserted && Counter.of(row).taken() != Counter.of(last).taken());
-    }
-
-    private static String key(String kind, JsonNode row) {
-        return kind + text(row, "name") + " " + text(row, "brokerGroup");
+    private static boolean isMoved(GroupRow last, GroupRow row) {
+        GroupFigures before = last.figures();
+        GroupFigures now = row.figures();
+        boolean deserted = before.getClients() == 0 && now.getClients() == 0;
+        return !before.getTopicsList().equals(now.getTopicsList()) // An old topic brings all its messages at once.
+                || now.getDeletedUnread() < before.getDeletedUnread()
+                || (deserted
+                        && Counter.of(row.total()).taken()
+                                != Counter.of(last.total()).taken());
     }
 
     /** What was deleted takes no memory. */
@@ -323,10 +323,6 @@ final class Watcher implements AutoCloseable {
         pasts.keySet().retainAll(names);
         rates.keySet().retainAll(rows);
         before.keySet().retainAll(rows);
-    }
-
-    private static String text(JsonNode row, String field) {
-        return row.path(field).asText();
     }
 
     @Override

@@ -1,19 +1,42 @@
 package io.argosy.console;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.ExitCodes;
 import io.argosy.admin.format.Json;
+import io.argosy.admin.health.ClusterHealth;
+import io.argosy.admin.health.Samples;
+import io.argosy.admin.health.Trouble;
+import io.argosy.admin.health.TroubleKind;
 import io.argosy.admin.query.CountDeadLetters;
+import io.argosy.admin.query.CountFailureReasons;
 import io.argosy.admin.query.DescribeCaller;
 import io.argosy.admin.query.DescribeCluster;
+import io.argosy.admin.query.DescribeGroup;
 import io.argosy.admin.query.FindMessages;
 import io.argosy.admin.query.ListClients;
 import io.argosy.admin.query.ListGroups;
 import io.argosy.admin.query.ListTopics;
+import io.argosy.admin.query.Listing;
+import io.argosy.admin.query.MessageFinder;
 import io.argosy.admin.query.Query;
+import io.argosy.admin.query.Report;
+import io.argosy.admin.query.ShownMessage;
+import io.argosy.client.ClusterDescription;
+import io.argosy.client.internal.BrokerGroupAdmin.ListedTopic;
+import io.argosy.proto.v1.AccessMode;
+import io.argosy.proto.v1.ClientEnd;
+import io.argosy.proto.v1.ClientInfo;
+import io.argosy.proto.v1.DescribeCallerResponse;
+import io.argosy.proto.v1.FoundMessage;
+import io.argosy.proto.v1.TopicFigures;
+import io.argosy.proto.v1.TopicInfo;
+import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 
 /** Answers the console's queries from a script, which names each query by the equivalent CLI command. */
 @FunctionalInterface
@@ -21,24 +44,6 @@ interface ScriptedCluster {
 
     /** @param json true for a query, false for the command behind a button */
     Commands.Answer answer(List<String> words, boolean json);
-
-    static Backend backend(ScriptedCluster script) {
-        return new Backend(
-                query -> response(script.answer(List.of(command(query).split(" ")), true)),
-                words -> script.answer(words, false));
-    }
-
-    private static ClusterReader.Response response(Commands.Answer answer) {
-        if (answer.exitCode() != ExitCodes.OK && answer.exitCode() != ExitCodes.PARTIAL) {
-            throw new CommandFailure(answer.exitCode(), answer.err().replaceFirst("^argosy: ", ""));
-        }
-        try {
-            return new ClusterReader.Response(
-                    Json.MAPPER.readTree(answer.out()), answer.exitCode() == ExitCodes.OK, answer.err());
-        } catch (JsonProcessingException e) {
-            throw new AssertionError(e);
-        }
-    }
 
     private static String command(Query<?> query) {
         if (query instanceof FindMessages find) {
@@ -65,5 +70,128 @@ interface ScriptedCluster {
 
     private static String option(String name, String value) {
         return value.isEmpty() ? "" : " " + name + value;
+    }
+
+    static Backend backend(ScriptedCluster script) {
+        ClusterReader reader = new ClusterReader() {
+            @Override
+            @SuppressWarnings("unchecked") // toReport returns the result type of each query.
+            public <R extends Report> Response<R> read(Query<R> query) {
+                Commands.Answer answer = ask(script, query);
+                return new Response<>(
+                        (R) toReport(query, parse(answer)), answer.exitCode() == ExitCodes.OK, answer.err());
+            }
+
+            @Override
+            public JsonNode json(Query<?> query) {
+                return parse(ask(script, query));
+            }
+        };
+        return new Backend(reader, words -> script.answer(words, false));
+    }
+
+    private static Commands.Answer ask(ScriptedCluster script, Query<?> query) {
+        Commands.Answer answer = script.answer(List.of(command(query).split(" ")), true);
+        if (answer.exitCode() != ExitCodes.OK && answer.exitCode() != ExitCodes.PARTIAL) {
+            throw new CommandFailure(answer.exitCode(), answer.err().replaceFirst("^argosy: ", ""));
+        }
+        return answer;
+    }
+
+    private static JsonNode parse(Commands.Answer answer) {
+        try {
+            return Json.MAPPER.readTree(answer.out());
+        } catch (JsonProcessingException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private static Report toReport(Query<?> query, JsonNode json) {
+        JsonNode items = json.path("items");
+        if (query instanceof DescribeCaller) {
+            AccessMode mode = AccessMode.valueOf(
+                    "ACCESS_MODE_" + json.path("access").asText("off").toUpperCase(Locale.ROOT));
+            return new DescribeCaller.Result(DescribeCallerResponse.newBuilder()
+                    .setUser(json.path("user").asText())
+                    .setAccess(mode)
+                    .build());
+        }
+        if (query instanceof DescribeCluster) {
+            List<Trouble> troubles = Samples.each(
+                    json.path("troubles"),
+                    each -> new Trouble(
+                            TroubleKind.valueOf(each.path("code").asText()),
+                            each.path("thing").asText(),
+                            each.path("what").asText()));
+            return new DescribeCluster.Result(
+                    new ClusterDescription(List.of()), List.of(), new ClusterHealth(troubles), "");
+        }
+        if (query instanceof ListTopics) {
+            return new Listing<>("Topic", Samples.each(items, ScriptedCluster::topic), ListTopics.FIELDS);
+        }
+        if (query instanceof ListGroups) {
+            return new Listing<>("ConsumerGroup", Samples.each(items, Samples::groupRow), ListGroups.FIELDS);
+        }
+        if (query instanceof CountDeadLetters) {
+            return new Listing<>("DeadLetters", Samples.each(items, ScriptedCluster::letters), CountDeadLetters.FIELDS);
+        }
+        if (query instanceof ListClients) {
+            return new Listing<>("Client", Samples.each(items, ScriptedCluster::client), ListClients.FIELDS);
+        }
+        if (query instanceof FindMessages) {
+            return new FindMessages.Result(
+                    new MessageFinder.Result(Samples.each(items, ScriptedCluster::message), true, 0), Optional.empty());
+        }
+        if (query instanceof DescribeGroup group) {
+            return new DescribeGroup.Result(group.name(), List.of());
+        }
+        if (query instanceof CountFailureReasons reasons) {
+            return new CountFailureReasons.Result(reasons.group(), 0, 0, List.of());
+        }
+        throw new AssertionError("no scripted result for " + query);
+    }
+
+    private static ListTopics.Row topic(JsonNode row) {
+        TopicInfo settings = TopicInfo.newBuilder()
+                .setName(row.path("name").asText())
+                .setQueueCount(row.path("queues").asInt())
+                .build();
+        TopicFigures figures = TopicFigures.newBuilder()
+                .setMessages(row.path("messages").asLong())
+                .setWritten(row.path("written").asLong())
+                .build();
+        return new ListTopics.Row(
+                new ListedTopic(settings, row.has("messages") ? Optional.of(figures) : Optional.empty()),
+                row.path("brokerGroup").asText());
+    }
+
+    private static CountDeadLetters.Letters letters(JsonNode row) {
+        return new CountDeadLetters.Letters(
+                row.path("name").asText(),
+                row.path("brokerGroup").asText(),
+                row.path("letters").asLong(),
+                Optional.ofNullable(row.get("waiting")).map(JsonNode::asLong),
+                Optional.of(new CountDeadLetters.Again(row.path("failedAgain").asLong(), false)));
+    }
+
+    private static ListClients.Row client(JsonNode row) {
+        ClientInfo client = ClientInfo.newBuilder()
+                .setClientId(row.path("name").asText())
+                .setGroup(row.path("group").asText())
+                .setEnd(row.has("leftAt") ? ClientEnd.CLIENT_END_GOODBYE : ClientEnd.CLIENT_END_NONE)
+                .build();
+        return new ListClients.Row(client, "g1", Instant.ofEpochMilli(Samples.millis(row, "leftAt")));
+    }
+
+    private static ShownMessage message(JsonNode row) {
+        var message = io.argosy.proto.v2.Message.newBuilder();
+        message.getSystemPropertiesBuilder().setMessageId(row.path("messageId").asText());
+        return ShownMessage.of(
+                FoundMessage.newBuilder()
+                        .setMessage(message.build().toByteString())
+                        .setOffset(0)
+                        .setStoredMillis(Samples.millis(row, "storedAt"))
+                        .build(),
+                "g1");
     }
 }

@@ -1,6 +1,5 @@
 package io.argosy.cli.groups;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
@@ -12,9 +11,9 @@ import io.argosy.admin.format.ControlCharacters;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.health.GroupFacts;
+import io.argosy.admin.health.GroupRow;
 import io.argosy.admin.health.GroupSum;
 import io.argosy.admin.health.GroupTroubles;
-import io.argosy.admin.health.LetterSum;
 import io.argosy.admin.health.Limit;
 import io.argosy.admin.health.Trouble;
 import io.argosy.admin.health.TroubleKind.Level;
@@ -22,7 +21,6 @@ import io.argosy.admin.health.UnreadTroubles;
 import io.argosy.admin.query.CountDeadLetters;
 import io.argosy.admin.query.DescribeGroup;
 import io.argosy.admin.query.ListClients;
-import io.argosy.admin.query.ListGroups;
 import io.argosy.admin.query.Query;
 import io.argosy.admin.query.Report;
 import io.argosy.cli.connection.OnCluster;
@@ -79,7 +77,7 @@ final class ExplainGroupCommand extends OnCluster implements Callable<Integer> {
     public Integer call() {
         CommandFailure.usageIf(late.toSeconds() < 1, "--late must be 1s or more");
         try (AdminClient admin = common.admin()) {
-            JsonNode described = read(admin, new DescribeGroup(name)).json();
+            var described = read(admin, new DescribeGroup(name)).merged();
             List<Group> groups = admin.groups();
             Look first = look(admin, groups);
             Waits.sleep(first.seen.known() ? measured : Duration.ZERO);
@@ -89,14 +87,13 @@ final class ExplainGroupCommand extends OnCluster implements Callable<Integer> {
                         "the brokers did not report consumer lag. Either there is no leader, or the brokers run an"
                                 + " older version; check 'argosy raft status'");
             }
-            JsonNode clients = read(admin, new ListClients(name)).json();
-            JsonNode letters = read(admin, new CountDeadLetters(name)).json();
+            var clients = read(admin, new ListClients(name)).items();
+            var letters = read(admin, new CountDeadLetters(name)).items();
             List<Trouble> ofCluster = new ArrayList<>();
             groups.forEach(where -> ofCluster.addAll(toldByLeader(admin, where)));
             GroupFacts facts = GroupFacts.between(name, first.seen, second.seen, (second.nanos - first.nanos) / 1e9)
-                    .with(GroupFacts.left(clients), described);
-            return show(
-                    GroupTroubles.explain(facts, LetterSum.of(letters.path("items")), ofCluster), lateIn(facts, late));
+                    .with(ListClients.disconnected(clients), described);
+            return show(GroupTroubles.explain(facts, CountDeadLetters.sums(letters), ofCluster), lateIn(facts, late));
         }
     }
 
@@ -116,12 +113,8 @@ final class ExplainGroupCommand extends OnCluster implements Callable<Integer> {
     }
 
     private Look look(AdminClient admin, List<Group> groups) {
-        List<JsonNode> rows = new ArrayList<>();
-        admin.atOnce(
-                        groups,
-                        where -> admin.at(where)
-                                .group(name)
-                                .map(group -> ListGroups.FIELDS.json(new ListGroups.Row(group, where.name()))))
+        List<GroupRow> rows = new ArrayList<>();
+        admin.atOnce(groups, where -> admin.at(where).group(name).map(group -> new GroupRow(group, where.name())))
                 .forEach(row -> row.get().ifPresent(rows::add));
         return new Look(System.nanoTime(), GroupSum.of(rows));
     }

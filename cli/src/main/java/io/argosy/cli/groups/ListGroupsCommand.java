@@ -5,12 +5,12 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.Waits;
 import io.argosy.admin.health.GroupFacts;
+import io.argosy.admin.health.GroupRow;
+import io.argosy.admin.health.GroupRow.Rate;
 import io.argosy.admin.health.GroupSum;
 import io.argosy.admin.query.Deleted;
 import io.argosy.admin.query.ListDeleted;
 import io.argosy.admin.query.ListGroups;
-import io.argosy.admin.query.ListGroups.Rate;
-import io.argosy.admin.query.ListGroups.Row;
 import io.argosy.cli.connection.BrokerGroupOption;
 import io.argosy.cli.connection.OnCluster;
 import io.argosy.cli.output.Screen;
@@ -100,7 +100,7 @@ public final class ListGroupsCommand extends OnCluster implements Callable<Integ
     private boolean deleted;
 
     /** Of the last look. */
-    private Map<Place, Row> before = Map.of();
+    private Map<Place, GroupRow> before = Map.of();
 
     @Override
     public Integer call() {
@@ -122,7 +122,7 @@ public final class ListGroupsCommand extends OnCluster implements Callable<Integ
                 common.output().list(new ListDeleted(Deleted.Kind.GROUP).run(admin, each));
                 return each.exitCode();
             }
-            List<Row> rows = rows(admin, each);
+            List<GroupRow> rows = rows(admin, each);
             print(rows);
             common.sayIfUserSeesNone(rows);
             return each.exitCode();
@@ -131,7 +131,7 @@ public final class ListGroupsCommand extends OnCluster implements Callable<Integ
 
     private Runnable look(AdminClient admin, Optional<Screen> screen) {
         if (screen.isEmpty()) {
-            List<Row> rows = rows(admin, brokerGroup.each(common::say));
+            List<GroupRow> rows = rows(admin, brokerGroup.each(common::say));
             return () -> print(rows);
         }
         // What is said beside the table would be drawn over.
@@ -140,25 +140,26 @@ public final class ListGroupsCommand extends OnCluster implements Callable<Integ
         return () -> screen.get().show(String.join(System.lineSeparator(), lines));
     }
 
-    private List<Row> rows(AdminClient admin, EachBrokerGroup each) {
-        List<Row> rows = new ArrayList<>();
-        Map<Place, Row> seen = new HashMap<>();
-        for (Row row : new ListGroups().run(admin, each).items()) {
-            Place place = new Place(row.brokerGroup(), row.group().name());
+    private List<GroupRow> rows(AdminClient admin, EachBrokerGroup each) {
+        List<GroupRow> rows = new ArrayList<>();
+        Map<Place, GroupRow> seen = new HashMap<>();
+        for (GroupRow row : new ListGroups().run(admin, each).items()) {
+            Place place = new Place(row.brokerGroup(), row.name());
             Optional<Rate> rate = Optional.ofNullable(before.get(place)).flatMap(earlier -> rate(earlier, row));
             seen.put(place, row);
-            rows.add(new Row(row.group(), row.brokerGroup(), rate));
+            rows.add(new GroupRow(row.group(), row.brokerGroup(), rate));
         }
         before = seen;
         if (order != null) {
-            rows.sort(Comparator.comparing(Row::group, order.comparator()));
+            rows.sort(Comparator.comparing(GroupRow::group, order.comparator()));
         }
         return rows;
     }
 
-    private Optional<Rate> rate(Row earlier, Row now) {
+    private Optional<Rate> rate(GroupRow earlier, GroupRow now) {
         double seconds = (now.group().atMillis() - earlier.group().atMillis()) / 1e3;
-        GroupFacts facts = GroupFacts.between(now.group().name(), sum(earlier), sum(now), seconds);
+        GroupFacts facts =
+                GroupFacts.between(now.name(), GroupSum.of(List.of(earlier)), GroupSum.of(List.of(now)), seconds);
         Optional<Duration> lateIn =
                 Optional.ofNullable(late).flatMap(limit -> ExplainGroupCommand.lateIn(facts, limit));
         return facts.taking().isEmpty() || facts.arriving().isEmpty()
@@ -166,23 +167,19 @@ public final class ListGroupsCommand extends OnCluster implements Callable<Integ
                 : Optional.of(new Rate(rounded(facts.taking()), rounded(facts.arriving()), lateIn));
     }
 
-    private static GroupSum sum(Row row) {
-        return GroupSum.of(List.of(ListGroups.FIELDS.json(row)));
-    }
-
     private static double rounded(OptionalDouble rate) {
         return Math.round(10 * rate.orElseThrow()) / 10.0;
     }
 
-    private void print(List<Row> rows) {
+    private void print(List<GroupRow> rows) {
         common.output()
                 .list("ConsumerGroup", common.output().isTable() ? withoutInternal(rows) : rows, ListGroups.FIELDS);
     }
 
     /** A redrive keeps its offsets in an internal consumer group, whose lag would mislead the reader of a table. */
-    private static List<Row> withoutInternal(List<Row> rows) {
+    private static List<GroupRow> withoutInternal(List<GroupRow> rows) {
         return rows.stream()
-                .filter(row -> !row.group().name().startsWith(ResourceNames.REDRIVE_PREFIX))
+                .filter(row -> !row.name().startsWith(ResourceNames.REDRIVE_PREFIX))
                 .toList();
     }
 }

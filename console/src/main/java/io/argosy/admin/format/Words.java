@@ -2,6 +2,7 @@ package io.argosy.admin.format;
 
 import com.google.errorprone.annotations.FormatMethod;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /** Formats numbers, time spans and names for the sentences of commands and health issues. */
 public final class Words {
@@ -15,7 +16,7 @@ public final class Words {
 
     /** Formats the same way in every locale. */
     @FormatMethod
-    public static String format(String format, Object... values) {
+    public static String format(String format, @Nullable Object... values) {
         return String.format(Locale.ROOT, format, values);
     }
 

@@ -1,36 +1,30 @@
 package io.argosy.admin.health;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.format.Json;
-import java.util.List;
+import io.argosy.proto.v1.MemberConflict;
 import java.util.Optional;
 
 /** Describes the setup mistakes that brokers report for the remoting consumers of a consumer group. */
 public final class ConflictTroubles {
-
-    private static final List<String> FIELDS = List.of("topic", "client", "detail", "otherClient", "otherDetail");
 
     private static final String ALIGN = "Give all consumers of the group the same subscriptions, or use a separate"
             + " consumer group for each subscription.";
 
     private ConflictTroubles() {}
 
-    /**
-     * Returns nothing for a kind of conflict that only a newer broker knows.
-     *
-     * @param conflict as {@code argosy group describe -o json} prints it
-     */
-    public static Optional<Trouble> of(String group, JsonNode conflict) {
-        ObjectNode figures = Json.object();
-        FIELDS.forEach(field -> figures.put(field, conflict.path(field).asText()));
-        String topic = conflict.path("topic").asText();
-        String client = conflict.path("client").asText();
-        String detail = conflict.path("detail").asText();
-        String otherClient = conflict.path("otherClient").asText();
-        String otherDetail = conflict.path("otherDetail").asText();
-        return switch (conflict.path("kind").asText()) {
-            case "SAME_CLIENT_ID" ->
+    /** Returns nothing for a kind of conflict that only a newer broker knows. */
+    public static Optional<Trouble> of(String group, MemberConflict conflict) {
+        String topic = conflict.getTopic();
+        String client = conflict.getClientId();
+        String detail = conflict.getDetail();
+        String otherClient = conflict.getOtherClientId();
+        String otherDetail = conflict.getOtherDetail();
+        ObjectNode figures =
+                Json.object().put("topic", topic).put("client", client).put("detail", detail);
+        figures.put("otherClient", otherClient).put("otherDetail", otherDetail);
+        return switch (conflict.getKind()) {
+            case SAME_CLIENT_ID ->
                 Optional.of(new Trouble(
                         TroubleKind.SAME_CLIENT_ID,
                         group,
@@ -38,7 +32,7 @@ public final class ConflictTroubles {
                                 + ". Both read the same queues, so their messages are processed twice.",
                         "Give each process its own instance name, with setInstanceName or -Drocketmq.client.name.",
                         figures));
-            case "DIFFERENT_TOPICS" ->
+            case DIFFERENT_TOPICS ->
                 Optional.of(new Trouble(
                         TroubleKind.DIFFERENT_TOPICS,
                         group,
@@ -47,7 +41,7 @@ public final class ConflictTroubles {
                                 + otherClient + ".",
                         ALIGN,
                         figures));
-            case "DIFFERENT_FILTERS" ->
+            case DIFFERENT_FILTERS ->
                 Optional.of(new Trouble(
                         TroubleKind.DIFFERENT_FILTERS,
                         group,
@@ -57,7 +51,7 @@ public final class ConflictTroubles {
                                 + " filter matches. A push consumer with a SQL92 filter receives them instead.",
                         ALIGN,
                         figures));
-            case "DISJOINT_SUBSCRIPTIONS" ->
+            case DISJOINT_SUBSCRIPTIONS ->
                 Optional.of(new Trouble(
                         TroubleKind.DISJOINT_SUBSCRIPTIONS,
                         group,
@@ -67,7 +61,7 @@ public final class ConflictTroubles {
                                 + " lost while only the other consumers are running.",
                         "Use a separate consumer group for each subscription.",
                         figures));
-            default -> Optional.empty();
+            case KIND_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
         };
     }
 }

@@ -1,15 +1,13 @@
 package io.argosy.admin.health;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
+import io.argosy.proto.v1.DescribeGroupResponse;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
+import java.util.TreeMap;
 
 /**
  * What was measured of a consumer group.
@@ -19,7 +17,7 @@ import java.util.OptionalDouble;
  * @param arriving messages a second that come in the topics that it reads
  * @param measuredSeconds over how long these two were measured
  * @param left consumers that ended within the last hour, the last one first
- * @param described as {@code argosy group describe -o json} prints it; missing if it was not asked
+ * @param described the descriptions of all broker groups, merged; empty if they were not requested
  */
 public record GroupFacts(
         String name,
@@ -28,7 +26,7 @@ public record GroupFacts(
         OptionalDouble arriving,
         double measuredSeconds,
         List<Left> left,
-        JsonNode described) {
+        Optional<DescribeGroupResponse> described) {
 
     /** Rates tell nothing of what is further away. */
     private static final double FORECAST_SECONDS = 24 * 3600;
@@ -40,25 +38,6 @@ public record GroupFacts(
      */
     public record Left(String clientId, Instant at, boolean silent) {}
 
-    /**
-     * From the answer to {@code argosy client list --group -o json}; a client may be known to several broker groups.
-     */
-    public static List<Left> left(JsonNode clients) {
-        Map<String, Left> left = new LinkedHashMap<>();
-        for (JsonNode client : clients.path("items")) {
-            if (client.has("leftAt")) {
-                String id = client.path("name").asText();
-                left.putIfAbsent(
-                        id,
-                        new Left(
-                                id,
-                                Instant.parse(client.path("leftAt").asText()),
-                                client.path("left").asText().equals("silence")));
-            }
-        }
-        return List.copyOf(left.values());
-    }
-
     public GroupFacts {
         left = List.copyOf(left);
     }
@@ -66,7 +45,7 @@ public record GroupFacts(
     /** What one look at the list of groups tells. */
     public static GroupFacts of(String name, GroupSum seen) {
         return new GroupFacts(
-                name, seen, OptionalDouble.empty(), OptionalDouble.empty(), 0, List.of(), MissingNode.getInstance());
+                name, seen, OptionalDouble.empty(), OptionalDouble.empty(), 0, List.of(), Optional.empty());
     }
 
     /** The rates of a {@link GroupSum.Counter}. */
@@ -108,8 +87,8 @@ public record GroupFacts(
         return new GroupFacts(name, seen, taken, arrived, seconds, left, described);
     }
 
-    public GroupFacts with(List<Left> gone, JsonNode description) {
-        return new GroupFacts(name, seen, taking, arriving, measuredSeconds, gone, description);
+    public GroupFacts with(List<Left> gone, DescribeGroupResponse description) {
+        return new GroupFacts(name, seen, taking, arriving, measuredSeconds, gone, Optional.of(description));
     }
 
     /** A consumer and the number of unacknowledged messages that it holds. */
@@ -118,8 +97,9 @@ public record GroupFacts(
     /** Returns the consumer that holds more than half of the lag, if that is more than it can process at once. */
     Optional<Holder> backlogHolder() {
         long threshold = Math.max(GroupState.IN_WORK_MAX, seen.wanted().lag() / 2);
-        return described.path("inFlightByClient").properties().stream()
-                .map(entry -> new Holder(entry.getKey(), entry.getValue().asLong()))
+        return described.stream()
+                .flatMap(group -> new TreeMap<>(group.getInFlightByClientMap()).entrySet().stream())
+                .map(entry -> new Holder(entry.getKey(), entry.getValue()))
                 .max(Comparator.comparingLong(Holder::messages))
                 .filter(holder -> seen.clients() > 0 && holder.messages() > threshold);
     }

@@ -1,7 +1,11 @@
 package io.argosy.admin.health;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.health.GroupRow.InTopic;
+import io.argosy.proto.v1.GroupFigures;
+import io.argosy.proto.v1.GroupTopicFigures;
+import io.argosy.proto.v1.MemberConflict;
+import io.argosy.proto.v1.PausedGroup;
+import io.argosy.proto.v1.RefusedFilter;
 import io.argosy.wire.name.ResourceNames;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -10,10 +14,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 
 /**
  * How far a consumer group is in all broker groups together.
@@ -26,12 +29,11 @@ import java.util.stream.StreamSupport;
  * @param allFail topics in which it waits because everything fails, while it has consumers
  * @param failing how many messages are tried again, by topic
  * @param withoutFilter how many messages wait in topics of which a filter has no consumer, while the group has some
- * @param refusedFilters as {@code argosy group describe -o json} prints them
- * @param conflicts among its remoting consumers, in the same form
+ * @param conflicts the setup mistakes of its remoting consumers
  */
 public record GroupSum(
         boolean known,
-        Optional<Pause> pause,
+        Optional<PausedGroup> pause,
         Map<String, Counter> counters,
         Unread unread,
         Unread wanted,
@@ -40,8 +42,8 @@ public record GroupSum(
         Map<String, Long> failing,
         Map<String, Long> withoutFilter,
         int clients,
-        List<JsonNode> refusedFilters,
-        List<JsonNode> conflicts) {
+        List<RefusedFilter> refusedFilters,
+        List<MemberConflict> conflicts) {
 
     /** Younger messages are on their way to a consumer. */
     private static final double WAITING_SECONDS = 2;
@@ -55,12 +57,12 @@ public record GroupSum(
      */
     public record Counter(String topic, long taken, long arrived) {
 
-        public static Counter of(JsonNode part) {
-            long done = part.path("done").asLong();
+        public static Counter of(InTopic part) {
+            GroupTopicFigures figures = part.figures();
             return new Counter(
-                    part.path("topic").asText(),
-                    done - part.path("deletedUnread").asLong(),
-                    done + part.path("lag").asLong());
+                    figures.getTopic(),
+                    figures.getDone() - figures.getDeletedUnread(),
+                    figures.getDone() + figures.getLag());
         }
     }
 
@@ -68,18 +70,17 @@ public record GroupSum(
     public record AllFail(Instant since, boolean refused) {
 
         /** Each broker group judges for itself: the first of them. */
-        public static Optional<AllFail> of(List<JsonNode> parts) {
+        public static Optional<AllFail> of(List<InTopic> parts) {
             return parts.stream()
-                    .filter(part -> part.has("allFailSince"))
-                    .map(part -> new AllFail(
-                            Instant.parse(part.path("allFailSince").asText()),
-                            part.path("allFailRefused").asBoolean()))
+                    .flatMap(
+                            part -> part
+                                    .allFailSince()
+                                    .map(since ->
+                                            new AllFail(since, part.figures().getAllFailRefused()))
+                                    .stream())
                     .min(Comparator.comparing(AllFail::since));
         }
     }
-
-    /** @param until an instant */
-    public record Pause(String until, String reason) {}
 
     /**
      * Messages that a group has not acknowledged.
@@ -89,150 +90,121 @@ public record GroupSum(
      */
     public record Unread(long lag, double seconds, long inFlight) {
 
-        public static Unread of(List<JsonNode> rows) {
+        public static Unread of(List<InTopic> parts) {
+            double seconds = parts.stream().mapToDouble(InTopic::seconds).max().orElse(0);
             return new Unread(
-                    sum(rows, "lag"),
-                    rows.stream()
-                            .mapToDouble(row -> row.path("lagSeconds").asDouble())
-                            .max()
-                            .orElse(0),
-                    sum(rows, "inFlight"));
+                    sum(parts, GroupTopicFigures::getLag), seconds, sum(parts, GroupTopicFigures::getInFlight));
         }
     }
 
-    /** @param rows of the group in {@code argosy group list -o json}, one for each broker group */
-    public static GroupSum of(List<JsonNode> rows) {
-        // A client may read from several.
+    /** @param rows one for each broker group that has the consumer group */
+    public static GroupSum of(List<GroupRow> rows) {
+        return of(rows, true);
+    }
+
+    /** Returns the sum as if the consumer group read only this topic. */
+    public static GroupSum inTopic(List<GroupRow> rows, String topic) {
+        List<GroupRow> reading = rows.stream()
+                .filter(row -> row.group().figures().isEmpty()
+                        || row.figures().getTopicsList().contains(topic))
+                .toList();
+        boolean separate = reading.stream()
+                .allMatch(row -> row.in(topic).isPresent() || row.figures().getTopicsCount() <= 1);
+        return of(reading.stream().map(row -> row.narrowedTo(topic)).toList(), separate);
+    }
+
+    /** @param exact false if the rows also count messages that should be left out */
+    private static GroupSum of(List<GroupRow> rows, boolean exact) {
+        // One client may read from several broker groups.
         int clients =
-                rows.stream().mapToInt(row -> row.path("clients").asInt()).max().orElse(0);
+                rows.stream().mapToInt(row -> row.figures().getClients()).max().orElse(0);
         Map<String, Unread> left = new LinkedHashMap<>();
         Map<String, AllFail> allFail = new LinkedHashMap<>();
         Map<String, Long> failing = new LinkedHashMap<>();
         Map<String, Long> withoutFilter = new LinkedHashMap<>();
-        List<JsonNode> wanted = new ArrayList<>();
-        by("topic", inside(rows, "byTopic").toList()).forEach((topic, parts) -> {
-            boolean isRead =
-                    parts.stream().anyMatch(part -> part.path("subscribed").asBoolean());
-            if (clients > 0 && !isRead && sum(parts, "lag") > 0) {
-                left.put(topic, Unread.of(parts));
+        List<InTopic> wanted = new ArrayList<>();
+        List<InTopic> topics =
+                rows.stream().flatMap(row -> row.byTopic().stream()).toList();
+        groupBy(topics, part -> part.figures().getTopic()).forEach((topic, parts) -> {
+            Unread unread = Unread.of(parts);
+            boolean isRead = parts.stream().anyMatch(part -> part.figures().getSubscribed());
+            if (clients > 0 && !isRead && unread.lag > 0) {
+                left.put(topic, unread);
                 return;
             }
             wanted.addAll(parts);
-            Unread unread = Unread.of(parts);
             AllFail.of(parts).filter(any -> clients > 0).ifPresent(waits -> allFail.put(topic, waits));
-            if (clients > 0 && sum(parts, "failing") > 0 && !allFail.containsKey(topic)) {
-                failing.put(topic, sum(parts, "failing"));
+            long retried = sum(parts, GroupTopicFigures::getFailing);
+            if (clients > 0 && retried > 0 && !allFail.containsKey(topic)) {
+                failing.put(topic, retried);
             }
-            if (clients > 0 && sum(parts, "absentFilters") > 0 && unread.seconds >= WAITING_SECONDS) {
+            if (clients > 0
+                    && sum(parts, GroupTopicFigures::getAbsentFilters) > 0
+                    && unread.seconds >= WAITING_SECONDS) {
                 withoutFilter.put(topic, unread.lag - unread.inFlight);
             }
         });
-        // Older brokers do not tell topics apart.
-        rows.stream().filter(row -> row.path("byTopic").isEmpty()).forEach(wanted::add);
-        boolean known = !rows.isEmpty() && known(rows, "done").isPresent();
+        // Older brokers report only the total.
+        rows.stream().filter(row -> row.byTopic().isEmpty()).forEach(row -> wanted.add(row.total()));
+        boolean known = exact
+                && !rows.isEmpty()
+                && rows.stream().allMatch(row -> row.group().figures().isPresent());
         return new GroupSum(
                 known,
-                rows.stream()
-                        .filter(row -> row.has("pausedUntil"))
-                        .findFirst()
-                        .map(row -> new Pause(
-                                row.path("pausedUntil").asText(),
-                                row.path("pauseReason").asText())),
+                rows.stream().flatMap(row -> row.group().pause().stream()).findFirst(),
                 known ? counters(rows) : Map.of(),
-                Unread.of(rows),
+                Unread.of(rows.stream().map(GroupRow::total).toList()),
                 Unread.of(wanted),
                 left,
                 allFail,
                 failing,
                 withoutFilter,
                 clients,
-                inside(rows, "refusedFilters").distinct().toList(),
-                oncePerMistake(inside(rows, "conflicts").toList()));
+                all(rows, GroupFigures::getRefusedFiltersList).stream()
+                        .distinct()
+                        .toList(),
+                oncePerMistake(all(rows, GroupFigures::getConflictsList)));
     }
 
-    /** Each broker group reports a conflict, and with its own addresses if the conflict is about a client id. */
-    public static List<JsonNode> oncePerMistake(List<? extends JsonNode> conflicts) {
-        Map<List<JsonNode>, JsonNode> once = new LinkedHashMap<>();
-        for (JsonNode conflict : conflicts) {
+    /** Each broker group reports the same conflict, but with its own addresses if the conflict is about a client ID. */
+    public static List<MemberConflict> oncePerMistake(List<MemberConflict> conflicts) {
+        Map<List<?>, MemberConflict> once = new LinkedHashMap<>();
+        for (MemberConflict each : conflicts) {
             once.putIfAbsent(
-                    Stream.of("kind", "topic", "client", "otherClient")
-                            .map(conflict::path)
-                            .toList(),
-                    conflict);
+                    List.of(each.getKind(), each.getTopic(), each.getClientId(), each.getOtherClientId()), each);
         }
         return List.copyOf(once.values());
     }
 
-    private static Stream<JsonNode> inside(List<JsonNode> rows, String field) {
-        return rows.stream().flatMap(row -> StreamSupport.stream(row.path(field).spliterator(), false));
+    private static <T> List<T> all(List<GroupRow> rows, Function<GroupFigures, List<T>> items) {
+        return rows.stream().flatMap(row -> items.apply(row.figures()).stream()).toList();
     }
 
-    private static Map<String, Counter> counters(List<JsonNode> rows) {
+    private static Map<String, Counter> counters(List<GroupRow> rows) {
         Map<String, Counter> counters = new LinkedHashMap<>();
-        for (JsonNode row : rows) {
-            Iterable<JsonNode> parts = row.path("byTopic").path(0).has("done") ? row.path("byTopic") : List.of(row);
-            for (JsonNode part : parts) {
-                Counter counter = Counter.of(part);
-                counters.put(row.path("brokerGroup").asText() + " " + counter.topic, counter);
+        for (GroupRow row : rows) {
+            List<InTopic> topics = row.byTopic();
+            for (InTopic part :
+                    !topics.isEmpty() && topics.get(0).figures().hasDone() ? topics : List.of(row.total())) {
+                counters.put(row.brokerGroup() + " " + part.figures().getTopic(), Counter.of(part));
             }
         }
         return counters;
     }
 
-    /** The rows as they would be if the group read this topic alone. */
-    public static List<JsonNode> inTopic(List<JsonNode> rows, String topic) {
-        List<JsonNode> narrowed = new ArrayList<>();
-        for (JsonNode row : rows) {
-            List<JsonNode> one = List.of(row);
-            if (row.has("done")
-                    && inside(one, "topics").noneMatch(name -> name.asText().equals(topic))) {
-                continue;
-            }
-            Predicate<JsonNode> isOfTopic = part -> part.path("topic").asText().equals(topic);
-            ObjectNode copy = row.deepCopy();
-            copy.putArray("refusedFilters")
-                    .addAll(inside(one, "refusedFilters").filter(isOfTopic).toList());
-            Optional<JsonNode> part = inside(one, "byTopic").filter(isOfTopic).findFirst();
-            if (part.isPresent()) {
-                copy.setAll((ObjectNode) part.get());
-                copy.putArray("byTopic").add(part.get());
-            } else if (row.path("topics").size() > 1) {
-                copy.remove("done"); // Not known, then.
-            }
-            narrowed.add(copy);
-        }
-        return narrowed;
+    /** Returns the rows of each consumer group, without the internal redrive groups. */
+    public static Map<String, List<GroupRow>> consuming(List<GroupRow> rows) {
+        Map<String, List<GroupRow>> groups = groupBy(rows, GroupRow::name);
+        groups.keySet().removeIf(name -> name.startsWith(ResourceNames.REDRIVE_PREFIX));
+        return groups;
     }
 
-    /** The rows of each group that consumes, from the items of {@code argosy group list -o json}. */
-    public static Map<String, List<JsonNode>> consuming(Iterable<? extends JsonNode> items) {
-        Map<String, List<JsonNode>> rows = byName(items);
-        rows.keySet().removeIf(name -> name.startsWith(ResourceNames.REDRIVE_PREFIX));
-        return rows;
+    /** Groups the items by a key, and keeps their order. */
+    public static <T> Map<String, List<T>> groupBy(List<T> items, Function<T, String> key) {
+        return items.stream().collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList()));
     }
 
-    /** A thing may lie in several broker groups, with a row for each. */
-    public static Map<String, List<JsonNode>> byName(Iterable<? extends JsonNode> items) {
-        return by("name", items);
-    }
-
-    private static Map<String, List<JsonNode>> by(String field, Iterable<? extends JsonNode> items) {
-        Map<String, List<JsonNode>> rows = new LinkedHashMap<>();
-        items.forEach(item -> rows.computeIfAbsent(item.path(field).asText(), first -> new ArrayList<>())
-                .add(item));
-        return rows;
-    }
-
-    public static List<String> brokerGroups(List<JsonNode> rows) {
-        return rows.stream().map(row -> row.path("brokerGroup").asText()).toList();
-    }
-
-    /** Empty unless all of them tell it. */
-    public static OptionalLong known(List<JsonNode> rows, String field) {
-        return rows.stream().allMatch(row -> row.has(field)) ? OptionalLong.of(sum(rows, field)) : OptionalLong.empty();
-    }
-
-    public static long sum(List<JsonNode> rows, String field) {
-        return rows.stream().mapToLong(row -> row.path(field).asLong()).sum();
+    private static long sum(List<InTopic> parts, ToLongFunction<GroupTopicFigures> figure) {
+        return parts.stream().map(InTopic::figures).mapToLong(figure).sum();
     }
 }

@@ -7,20 +7,25 @@ import static io.argosy.admin.format.Words.pace;
 import static io.argosy.admin.format.Words.rate;
 import static io.argosy.admin.format.Words.span;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.health.GroupFacts.Left;
-import io.argosy.admin.health.GroupSum.Pause;
 import io.argosy.admin.health.GroupSum.Unread;
+import io.argosy.proto.v1.AbsentFilter;
+import io.argosy.proto.v1.DescribeGroupResponse;
+import io.argosy.proto.v1.FailingMessage;
+import io.argosy.proto.v1.GroupFailure;
+import io.argosy.proto.v1.PausedGroup;
+import io.argosy.proto.v1.RefusedFilter;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 
 /**
  * The troubles of consumer groups and of their dead letters. Each rule speaks of what was measured, and of nothing
@@ -81,23 +86,25 @@ public final class GroupTroubles {
         ofState().ifPresent(troubles::add);
         seen.allFail().forEach((topic, waits) -> troubles.add(allFail(topic, waits)));
         // Older brokers tell these in the description alone.
-        Stream.concat(seen.refusedFilters().stream(), described("refusedFilters"))
+        Stream.concat(seen.refusedFilters().stream(), described(DescribeGroupResponse::getRefusedFiltersList))
                 .map(this::refused)
                 .distinct()
                 .forEach(troubles::add);
         seen.conflicts()
                 .forEach(conflict -> ConflictTroubles.of(facts.name(), conflict).ifPresent(troubles::add));
-        triedAgain("failures").limit(FAILING_MAX).forEach(counted -> troubles.add(failure(counted)));
-        triedAgain("failing").limit(FAILING_MAX).forEach(message -> troubles.add(failing(message)));
-        if (described("failures").findAny().isEmpty()
-                && described("failing").findAny().isEmpty()) {
+        triedAgain(DescribeGroupResponse::getFailuresList, GroupFailure::getTopic)
+                .limit(FAILING_MAX)
+                .forEach(counted -> troubles.add(failure(counted)));
+        triedAgain(DescribeGroupResponse::getFailingList, FailingMessage::getTopic)
+                .limit(FAILING_MAX)
+                .forEach(message -> troubles.add(failing(message)));
+        if (facts.described().stream().allMatch(group -> group.getFailuresCount() + group.getFailingCount() == 0)) {
             seen.failing().forEach((topic, messages) -> troubles.add(failing(topic, messages)));
         }
-        described("absentFilters")
-                .filter(filter -> filter.path("messages").asLong() > 0
-                        || filter.path("more").asBoolean())
+        described(DescribeGroupResponse::getAbsentFiltersList)
+                .filter(filter -> filter.getMessages() > 0 || filter.getMore())
                 .forEach(filter -> troubles.add(absent(filter)));
-        if (facts.described().isMissingNode()) {
+        if (facts.described().isEmpty()) {
             seen.withoutFilter().forEach((topic, messages) -> troubles.add(absent(topic, messages)));
         }
         seen.leftTopics().forEach((topic, unread) -> troubles.add(leftTopic(topic, unread)));
@@ -107,20 +114,20 @@ public final class GroupTroubles {
         return troubles;
     }
 
-    private Stream<JsonNode> described(String list) {
-        return StreamSupport.stream(facts.described().path(list).spliterator(), false);
+    private <T> Stream<T> described(Function<DescribeGroupResponse, List<T>> list) {
+        return facts.described().map(list).orElse(List.of()).stream();
     }
 
     /** Where everything fails, single messages are no trouble of their own. */
-    private Stream<JsonNode> triedAgain(String list) {
-        return described(list).filter(each -> !seen.allFail().containsKey(text(each, "topic")));
+    private <T> Stream<T> triedAgain(Function<DescribeGroupResponse, List<T>> list, Function<T, String> topic) {
+        return described(list).filter(each -> !seen.allFail().containsKey(topic.apply(each)));
     }
 
     private Trouble allFail(String topic, GroupSum.AllFail waits) {
         String since = waits.since().truncatedTo(ChronoUnit.SECONDS).toString();
-        String failure = described("failures")
-                .filter(counted -> text(counted, "topic").equals(topic))
-                .map(counted -> text(counted, "failure"))
+        String failure = described(DescribeGroupResponse::getFailuresList)
+                .filter(counted -> counted.getTopic().equals(topic))
+                .map(counted -> counted.getFailure())
                 .findFirst()
                 .orElse("");
         return trouble(
@@ -178,13 +185,14 @@ public final class GroupTroubles {
                 .orElseGet(() -> trouble(kind, text, next, figures));
     }
 
-    private Trouble paused(Pause pause) {
+    private Trouble paused(PausedGroup pause) {
+        String until = Instant.ofEpochMilli(pause.getUntilMillis()).toString();
         return trouble(
                 TroubleKind.PAUSED,
-                "The consumer group is paused until " + pause.until()
-                        + (pause.reason().isEmpty() ? "." : ": " + pause.reason() + "."),
+                "The consumer group is paused until " + until
+                        + (pause.getReason().isEmpty() ? "." : ": " + pause.getReason() + "."),
                 "To resume now: argosy group resume " + last(facts.name()),
-                figures().put("until", pause.until()).put("reason", pause.reason()));
+                figures().put("until", until).put("reason", pause.getReason()));
     }
 
     private Trouble noConsumer() {
@@ -295,29 +303,29 @@ public final class GroupTroubles {
                 figures().put("topic", topic).put("messages", unread.lag()));
     }
 
-    private Trouble refused(JsonNode filter) {
+    private Trouble refused(RefusedFilter filter) {
         return trouble(
                 TroubleKind.REFUSED_FILTER,
-                "Client " + text(filter, "client") + " receives no messages from " + text(filter, "topic")
-                        + ", because its filter was rejected: " + text(filter, "expression"),
-                text(filter, "reason"),
+                "Client " + filter.getClientId() + " receives no messages from " + filter.getTopic()
+                        + ", because its filter was rejected: " + filter.getExpression(),
+                filter.getReason(),
                 figures()
-                        .put("client", text(filter, "client"))
-                        .put("topic", text(filter, "topic"))
-                        .put("expression", text(filter, "expression")));
+                        .put("client", filter.getClientId())
+                        .put("topic", filter.getTopic())
+                        .put("expression", filter.getExpression()));
     }
 
-    private Trouble failure(JsonNode counted) {
-        long messages = counted.path("messages").asLong();
-        boolean more = counted.path("more").asBoolean();
+    private Trouble failure(GroupFailure counted) {
+        long messages = counted.getMessages();
+        boolean more = counted.getMore();
         return trouble(
                 TroubleKind.FAILURE,
                 (more ? number(messages) + " or more messages" : count(messages, "message")) + " of "
-                        + text(counted, "topic") + " failed with " + text(counted, "failure"),
+                        + counted.getTopic() + " failed with " + counted.getFailure(),
                 "Fix the cause. After its last delivery attempt, a message moves to the dead-letter queue.",
                 figures()
-                        .put("topic", text(counted, "topic"))
-                        .put("failure", text(counted, "failure"))
+                        .put("topic", counted.getTopic())
+                        .put("failure", counted.getFailure())
                         .put("messages", messages)
                         .put("more", more));
     }
@@ -332,29 +340,29 @@ public final class GroupTroubles {
                 figures().put("topic", topic).put("messages", messages));
     }
 
-    private Trouble failing(JsonNode message) {
-        String key = message.path("keys").path(0).asText();
+    private Trouble failing(FailingMessage message) {
+        String key = message.getKeysList().stream().findFirst().orElse("");
         return trouble(
                 TroubleKind.FAILING,
-                (key.isEmpty() ? "A message" : "Message " + key) + " of " + text(message, "topic") + " failed "
-                        + message.path("attempts").asInt()
-                        + " times: queue " + message.path("queueId").asInt() + ", offset "
-                        + message.path("offset").asLong() + ".",
+                (key.isEmpty() ? "A message" : "Message " + key) + " of " + message.getTopic() + " failed "
+                        + message.getAttempts()
+                        + " times: queue " + message.getQueueId() + ", offset "
+                        + message.getOffset() + ".",
                 "On a FIFO topic, this message blocks its message group. If other messages succeed and this"
                         + " one never will, move it to the dead-letter queue: argosy dlq move "
                         + last(
                                 facts.name(),
-                                text(message, "topic"),
-                                message.path("queueId").asText(),
-                                message.path("offset").asText()),
+                                message.getTopic(),
+                                Integer.toString(message.getQueueId()),
+                                Long.toString(message.getOffset())),
                 figures()
-                        .put("topic", text(message, "topic"))
-                        .put("queueId", message.path("queueId").asInt())
-                        .put("offset", message.path("offset").asLong())
+                        .put("topic", message.getTopic())
+                        .put("queueId", message.getQueueId())
+                        .put("offset", message.getOffset())
                         .put("key", key)
-                        .put("messageId", text(message, "messageId"))
-                        .put("attempts", message.path("attempts").asInt())
-                        .put("until", text(message, "until")));
+                        .put("messageId", message.getMessageId())
+                        .put("attempts", message.getAttempts())
+                        .put("until", until(message)));
     }
 
     /** What the list of groups tells: which messages a filter wants is known only once they are read. */
@@ -367,17 +375,17 @@ public final class GroupTroubles {
                 figures().put("topic", topic).put("messages", messages));
     }
 
-    private Trouble absent(JsonNode filter) {
+    private Trouble absent(AbsentFilter filter) {
         return trouble(
                 TroubleKind.ABSENT_FILTER,
-                number(filter.path("messages").asLong()) + " messages of " + text(filter, "topic")
-                        + " match a filter that no connected consumer uses: " + text(filter, "expression"),
+                number(filter.getMessages()) + " messages of " + filter.getTopic()
+                        + " match a filter that no connected consumer uses: " + filter.getExpression(),
                 "Start a consumer with this filter, or drop the filter: argosy group drop-filter "
-                        + last(facts.name(), text(filter, "topic"), text(filter, "expression")),
+                        + last(facts.name(), filter.getTopic(), filter.getExpression()),
                 figures()
-                        .put("topic", text(filter, "topic"))
-                        .put("expression", text(filter, "expression"))
-                        .put("messages", filter.path("messages").asLong()));
+                        .put("topic", filter.getTopic())
+                        .put("expression", filter.getExpression())
+                        .put("messages", filter.getMessages()));
     }
 
     private static Trouble letters(LetterSum letters) {
@@ -408,7 +416,10 @@ public final class GroupTroubles {
         return left.at().truncatedTo(ChronoUnit.SECONDS).toString();
     }
 
-    private static String text(JsonNode node, String field) {
-        return node.path(field).asText();
+    /** Returns the time of the next delivery attempt. */
+    public static String until(FailingMessage message) {
+        return message.getUntilMillis() == 0
+                ? "now"
+                : Instant.ofEpochMilli(message.getUntilMillis()).toString();
     }
 }

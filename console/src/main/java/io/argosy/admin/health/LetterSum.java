@@ -1,7 +1,5 @@
 package io.argosy.admin.health;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -20,21 +18,6 @@ public record LetterSum(
         OptionalLong waiting,
         long failedAgain,
         boolean moreFailedAgain) {
-
-    /** @param items of {@code argosy dlq list -o json} */
-    public static List<LetterSum> of(Iterable<? extends JsonNode> items) {
-        List<LetterSum> sums = new ArrayList<>();
-        GroupSum.byName(items)
-                .forEach((group, rows) -> sums.add(new LetterSum(
-                        group,
-                        GroupSum.brokerGroups(rows),
-                        GroupSum.sum(rows, "letters"),
-                        GroupSum.known(rows, "waiting"),
-                        GroupSum.sum(rows, "failedAgain"),
-                        rows.stream()
-                                .anyMatch(row -> row.path("moreFailedAgain").asBoolean()))));
-        return sums;
-    }
 
     /** Those that are known to wait. */
     public long known() {

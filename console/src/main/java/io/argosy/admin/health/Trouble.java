@@ -1,6 +1,5 @@
 package io.argosy.admin.health;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.format.Json;
 import java.util.ArrayList;
@@ -30,18 +29,6 @@ public record Trouble(TroubleKind kind, String thing, String what, String next, 
     /** The same, with one more figure. */
     public Trouble with(String figure, double value) {
         return new Trouble(kind, thing, what, next, figures.deepCopy().put(figure, value));
-    }
-
-    /** From a list of {@link #json()}. */
-    public static List<Trouble> of(JsonNode list) {
-        List<Trouble> troubles = new ArrayList<>();
-        list.forEach(json -> troubles.add(new Trouble(
-                TroubleKind.valueOf(json.path("code").asText()),
-                json.path("thing").asText(),
-                json.path("what").asText(),
-                json.path("next").asText(),
-                (ObjectNode) json)));
-        return troubles;
     }
 
     /** Those of one kind keep their order. */

@@ -3,12 +3,13 @@ package io.argosy.admin.query;
 import static io.argosy.wire.name.ResourceNames.DEAD_LETTER_PREFIX;
 import static io.argosy.wire.name.ResourceNames.REDRIVE_PREFIX;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.format.Fields;
 import io.argosy.admin.format.Look;
+import io.argosy.admin.health.GroupSum;
+import io.argosy.admin.health.LetterSum;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.BrokerGroupAdmin;
 import io.argosy.client.internal.BrokerGroupAdmin.ListedGroup;
@@ -21,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Counts the dead-letter messages of each consumer group: stored, not yet redriven, and failed again after a redrive.
@@ -63,11 +65,6 @@ public record CountDeadLetters(String group) implements Query.Admin<Listing<Coun
     public Listing<Letters> run(AdminClient admin, EachBrokerGroup each) {
         return new Listing<>(
                 "DeadLetters", each.list(admin, where -> in(admin, where), (letters, where) -> letters), FIELDS);
-    }
-
-    static List<ObjectNode> rows(AdminClient admin, Group where) {
-        return new CountDeadLetters("")
-                .in(admin, where).stream().map(FIELDS::json).toList();
     }
 
     /** By the name of the consumer group. */
@@ -127,5 +124,26 @@ public record CountDeadLetters(String group) implements Query.Admin<Listing<Coun
             }
         }
         return Optional.of(new Again(letters, letters < waiting));
+    }
+
+    /** Adds up the rows of each consumer group. */
+    public static List<LetterSum> sums(List<Letters> rows) {
+        return GroupSum.groupBy(rows, Letters::group).values().stream()
+                .map(CountDeadLetters::sum)
+                .toList();
+    }
+
+    private static LetterSum sum(List<Letters> rows) {
+        List<Long> waiting = rows.stream().flatMap(row -> row.waiting.stream()).toList();
+        List<Again> again = rows.stream().flatMap(row -> row.again.stream()).toList();
+        return new LetterSum(
+                rows.get(0).group,
+                rows.stream().map(Letters::brokerGroup).toList(),
+                rows.stream().mapToLong(Letters::all).sum(),
+                waiting.size() < rows.size()
+                        ? OptionalLong.empty()
+                        : OptionalLong.of(waiting.stream().reduce(0L, Long::sum)),
+                again.stream().mapToLong(Again::letters).sum(),
+                again.stream().anyMatch(Again::more));
     }
 }

@@ -1,6 +1,5 @@
 package io.argosy.admin.query;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.EachBrokerGroup;
@@ -9,6 +8,7 @@ import io.argosy.admin.format.Fields;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.format.Look;
 import io.argosy.admin.health.GroupSum;
+import io.argosy.admin.health.GroupTroubles;
 import io.argosy.proto.v1.AbsentFilter;
 import io.argosy.proto.v1.DescribeGroupResponse;
 import io.argosy.proto.v1.FailingMessage;
@@ -53,20 +53,14 @@ public record DescribeGroup(String name) implements Query.Admin<DescribeGroup.Re
             .json("brokerGroup", Progress::brokerGroup)
             .column("BROKER GROUP", row -> row.oneOfMany ? row.brokerGroup : "", Look.SPARSE.leftOut(4));
 
-    public record Failing(FailingMessage message, String brokerGroup) {
-        String until() {
-            return message.getUntilMillis() == 0
-                    ? "now"
-                    : Instant.ofEpochMilli(message.getUntilMillis()).toString();
-        }
-    }
+    public record Failing(FailingMessage message, String brokerGroup) {}
 
     public static final Fields<Failing> FAILING = new Fields<Failing>()
             .both("TOPIC", "topic", row -> row.message.getTopic())
             .both("QUEUE", "queueId", row -> row.message.getQueueId())
             .both("OFFSET", "offset", row -> row.message.getOffset())
             .both("ATTEMPT", "attempts", row -> row.message.getAttempts(), Look.PLAIN.leftOut(2))
-            .both("NEXT ATTEMPT FROM", "until", Failing::until, Look.PLAIN.leftOut(1))
+            .both("NEXT ATTEMPT FROM", "until", row -> GroupTroubles.until(row.message), Look.PLAIN.leftOut(1))
             .said("messageId", row -> row.message.getMessageId())
             .json("keys", row -> row.message.getKeysList())
             .column("KEYS", row -> String.join(" ", row.message.getKeysList()), Look.SPARSE)
@@ -148,10 +142,8 @@ public record DescribeGroup(String name) implements Query.Admin<DescribeGroup.Re
             return failures;
         }
 
-        public List<JsonNode> conflicts() {
-            return GroupSum.oncePerMistake(all(DescribeGroupResponse::getConflictsList).stream()
-                    .map(CONFLICTS::json)
-                    .toList());
+        public List<MemberConflict> conflicts() {
+            return GroupSum.oncePerMistake(all(DescribeGroupResponse::getConflictsList));
         }
 
         public boolean broadcasting() {
@@ -161,6 +153,17 @@ public record DescribeGroup(String name) implements Query.Admin<DescribeGroup.Re
 
         public Set<String> clientIds() {
             return new TreeSet<>(all(DescribeGroupResponse::getClientIdsList));
+        }
+
+        /** Merges the parts of the responses that the health rules read. */
+        public DescribeGroupResponse merged() {
+            return DescribeGroupResponse.newBuilder()
+                    .addAllFailing(all(DescribeGroupResponse::getFailingList))
+                    .addAllFailures(failures().stream().map(Failure::counted).toList())
+                    .addAllRefusedFilters(all(DescribeGroupResponse::getRefusedFiltersList))
+                    .addAllAbsentFilters(all(DescribeGroupResponse::getAbsentFiltersList))
+                    .putAllInFlightByClient(inFlightByClient())
+                    .build();
         }
 
         private Map<String, Long> inFlightByClient() {
@@ -192,7 +195,7 @@ public record DescribeGroup(String name) implements Query.Admin<DescribeGroup.Re
                     "absentFilters",
                     ABSENT.array(
                             EachBrokerGroup.rows(parts, DescribeGroupResponse::getAbsentFiltersList, Absent::new)));
-            body.putArray("conflicts").addAll(conflicts());
+            body.set("conflicts", CONFLICTS.array(conflicts()));
             body.put("broadcasting", broadcasting());
             parts.forEach(part -> GroupSettings.FIELDS.into(body, part.answer().getSettings()));
             clientIds().forEach(body.putArray("clients")::add);

@@ -5,6 +5,7 @@ import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.Fields;
 import io.argosy.admin.format.Look;
+import io.argosy.admin.health.GroupFacts;
 import io.argosy.proto.v1.ClientEnd;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v2.ClientType;
@@ -12,8 +13,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -26,7 +29,7 @@ public record ListClients(String group) implements Query.Admin<Listing<ListClien
 
     /** @param now when the cluster told of it */
     public record Row(ClientInfo client, String brokerGroup, Instant now) {
-        boolean isHere() {
+        public boolean isHere() {
             return client.getEnd() == ClientEnd.CLIENT_END_NONE;
         }
 
@@ -43,14 +46,14 @@ public record ListClients(String group) implements Query.Admin<Listing<ListClien
             return client.getEnd() == ClientEnd.CLIENT_END_GOODBYE;
         }
 
-        Optional<Double> takenPerSecond() {
+        public Optional<Double> takenPerSecond() {
             return client.hasTakenPerSecond()
                     ? Optional.of(Math.round(10 * client.getTakenPerSecond()) / 10.0)
                     : Optional.empty();
         }
     }
 
-    private static final Fields<Row> FIELDS = new Fields<Row>()
+    public static final Fields<Row> FIELDS = new Fields<Row>()
             .both("CLIENT", "name", row -> row.client.getClientId())
             .json("brokerGroup", Row::brokerGroup)
             .json("type", row -> type(row.client))
@@ -134,5 +137,17 @@ public record ListClients(String group) implements Query.Admin<Listing<ListClien
         rows.removeIf(row -> !isNamed(row.client));
         rows.sort(ORDER);
         return new Listing<>("Client", rows, FIELDS);
+    }
+
+    /** Returns each disconnected client once, although several broker groups may report it. */
+    public static List<GroupFacts.Left> disconnected(List<Row> rows) {
+        Map<String, GroupFacts.Left> left = new LinkedHashMap<>();
+        for (Row row : rows) {
+            if (!row.isHere()) {
+                String id = row.client.getClientId();
+                left.putIfAbsent(id, new GroupFacts.Left(id, row.time(row.client.getLeftMillis()), !row.saidGoodbye()));
+            }
+        }
+        return List.copyOf(left.values());
     }
 }

@@ -19,7 +19,7 @@ public record ListTopics() implements Query.Admin<Listing<ListTopics.Row>> {
     public record Row(ListedTopic topic, String brokerGroup) {
 
         /** Without figures. */
-        Row(TopicInfo settings, String brokerGroup) {
+        public Row(TopicInfo settings, String brokerGroup) {
             this(new ListedTopic(settings, Optional.empty()), brokerGroup);
         }
 

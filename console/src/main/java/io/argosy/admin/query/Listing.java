@@ -17,4 +17,8 @@ public record Listing<T>(String itemKind, List<T> items, Fields<T> fields) imple
     public ObjectNode json() {
         return Json.object().set("items", fields.array(items));
     }
+
+    public ObjectNode json(T item) {
+        return fields.json(item);
+    }
 }

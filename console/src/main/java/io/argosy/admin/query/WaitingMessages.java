@@ -1,12 +1,12 @@
 package io.argosy.admin.query;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.AtOnce;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.format.Words;
 import io.argosy.admin.health.GroupFacts;
+import io.argosy.admin.health.GroupRow;
 import io.argosy.admin.health.GroupSum;
 import io.argosy.admin.health.GroupTroubles;
 import io.argosy.admin.health.Leaderless;
@@ -152,10 +152,16 @@ final class WaitingMessages {
     }
 
     private void groups(List<Group> led) {
-        List<? extends JsonNode> rows = ask(led, "consumer groups", where -> ListGroups.rows(admin, where));
+        List<GroupRow> rows = ask(
+                led,
+                "consumer groups",
+                where -> admin.at(where).groups("", true).stream()
+                        .map(group -> new GroupRow(group, where.name()))
+                        .toList());
         List<GroupFacts> facts = new ArrayList<>();
         GroupSum.consuming(rows).forEach((name, its) -> facts.add(GroupFacts.of(name, GroupSum.of(its))));
-        List<LetterSum> letters = LetterSum.of(ask(led, "dead letters", where -> CountDeadLetters.rows(admin, where)));
+        List<LetterSum> letters =
+                CountDeadLetters.sums(ask(led, "dead letters", where -> new CountDeadLetters("").in(admin, where)));
         troubles.addAll(GroupTroubles.of(facts, letters));
     }
 

@@ -36,7 +36,8 @@ class GroupTroublesTest {
     }
 
     private GroupFacts oneLook() {
-        return GroupFacts.of(name, GroupSum.of(rows)).with(left, described);
+        return GroupFacts.of(name, GroupSum.of(Samples.each(rows, Samples::groupRow)))
+                .with(left, Samples.description(described));
     }
 
     private GroupFacts measured(double taking, double arriving) {
@@ -99,10 +100,10 @@ class GroupTroublesTest {
     /** A queue into which 100 messages come a second, and from which 80 are taken, seen after so many seconds. */
     private static GroupSum queueAfter(int seconds) {
         long done = 80L * seconds;
-        return GroupSum.of(List.of(row().put("clients", 1)
+        return GroupSum.of(List.of(Samples.groupRow(row().put("clients", 1)
                 .put("done", done)
                 .put("lag", 100L * seconds - done)
-                .put("lagSeconds", seconds - done / 100.0)));
+                .put("lagSeconds", seconds - done / 100.0))));
     }
 
     @Test
@@ -260,7 +261,8 @@ class GroupTroublesTest {
         topic(row, "parcels", 12, 3, true).put("absentFilters", 1);
         topic(row, "busy", 40, 0.2, true).put("absentFilters", 1);
 
-        assertThat(GroupTroubles.of(List.of(GroupFacts.of(name, GroupSum.of(rows))), List.of()))
+        assertThat(GroupTroubles.of(
+                        List.of(GroupFacts.of(name, GroupSum.of(Samples.each(rows, Samples::groupRow)))), List.of()))
                 .extracting(trouble -> trouble.kind() + " " + trouble.what())
                 .containsExactly(
                         "FAILING 2 messages of orders have failed and are being retried.",

@@ -1,0 +1,115 @@
+package io.argosy.admin.health;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.client.internal.BrokerGroupAdmin.ListedGroup;
+import io.argosy.proto.v1.DescribeGroupResponse;
+import io.argosy.proto.v1.GroupFigures;
+import io.argosy.proto.v1.GroupTopicFigures;
+import io.argosy.proto.v1.PausedGroup;
+import io.argosy.proto.v1.RefusedFilter;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** Builds broker responses from test data that is written in the JSON form of the CLI. Missing fields are zero. */
+public final class Samples {
+
+    private static final long NOW_MILLIS = 1_900_000_000_000L;
+
+    private Samples() {}
+
+    public static <T> List<T> each(Iterable<JsonNode> items, Function<JsonNode, T> read) {
+        List<T> all = new ArrayList<>();
+        items.forEach(item -> all.add(read.apply(item)));
+        return all;
+    }
+
+    /** A row without {@code done} has no figures. */
+    public static GroupRow groupRow(JsonNode row) {
+        GroupFigures figures = GroupFigures.newBuilder()
+                .setLag(row.path("lag").asLong())
+                .setOldestUnreadMillis(oldest(row))
+                .setInFlight(row.path("inFlight").asLong())
+                .setDone(row.path("done").asLong())
+                .setDeletedUnread(row.path("deletedUnread").asLong())
+                .setClients(row.path("clients").asInt())
+                .addAllTopics(each(row.path("topics"), JsonNode::asText))
+                .addAllByTopic(each(row.path("byTopic"), Samples::topic))
+                .addAllRefusedFilters(each(row.path("refusedFilters"), Samples::refused))
+                .build();
+        Optional<PausedGroup> pause = Optional.of(row)
+                .filter(any -> row.has("pausedUntil"))
+                .map(any -> PausedGroup.newBuilder()
+                        .setUntilMillis(millis(row, "pausedUntil"))
+                        .setReason(row.path("pauseReason").asText())
+                        .build());
+        return new GroupRow(
+                new ListedGroup(
+                        row.path("name").asText(),
+                        pause,
+                        row.has("done") ? Optional.of(figures) : Optional.empty(),
+                        NOW_MILLIS),
+                row.path("brokerGroup").asText());
+    }
+
+    private static GroupTopicFigures topic(JsonNode part) {
+        var topic = GroupTopicFigures.newBuilder()
+                .setTopic(part.path("topic").asText())
+                .setLag(part.path("lag").asLong())
+                .setOldestUnreadMillis(oldest(part))
+                .setInFlight(part.path("inFlight").asLong())
+                .setSubscribed(part.path("subscribed").asBoolean())
+                .setFailing(part.path("failing").asLong())
+                .setAbsentFilters(part.path("absentFilters").asInt())
+                .setAllFailSinceMillis(millis(part, "allFailSince"))
+                .setAllFailRefused(part.path("allFailRefused").asBoolean());
+        return (part.has("done") ? topic.setDone(part.path("done").asLong()) : topic).build();
+    }
+
+    static DescribeGroupResponse description(JsonNode json) {
+        var group = DescribeGroupResponse.newBuilder()
+                .addAllRefusedFilters(each(json.path("refusedFilters"), Samples::refused));
+        json.path("inFlightByClient")
+                .properties()
+                .forEach(held ->
+                        group.putInFlightByClient(held.getKey(), held.getValue().asLong()));
+        for (JsonNode failure : json.path("failures")) {
+            group.addFailuresBuilder()
+                    .setTopic(failure.path("topic").asText())
+                    .setFailure(failure.path("failure").asText())
+                    .setMessages(failure.path("messages").asLong());
+        }
+        for (JsonNode message : json.path("failing")) {
+            group.addFailingBuilder()
+                    .setTopic(message.path("topic").asText())
+                    .setQueueId(message.path("queueId").asInt())
+                    .setOffset(message.path("offset").asLong())
+                    .setAttempts(message.path("attempts").asInt())
+                    .addAllKeys(each(message.path("keys"), JsonNode::asText));
+        }
+        for (JsonNode filter : json.path("absentFilters")) {
+            group.addAbsentFiltersBuilder()
+                    .setTopic(filter.path("topic").asText())
+                    .setExpression(filter.path("expression").asText())
+                    .setMessages(filter.path("messages").asLong());
+        }
+        return group.build();
+    }
+
+    private static RefusedFilter refused(JsonNode filter) {
+        return RefusedFilter.newBuilder()
+                .setClientId(filter.path("client").asText())
+                .setExpression(filter.path("expression").asText())
+                .build();
+    }
+
+    private static long oldest(JsonNode part) {
+        return NOW_MILLIS - Math.round(1000 * part.path("lagSeconds").asDouble());
+    }
+
+    public static long millis(JsonNode json, String field) {
+        return json.has(field) ? Instant.parse(json.path(field).asText()).toEpochMilli() : 0;
+    }
+}
