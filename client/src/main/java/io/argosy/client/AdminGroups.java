@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** What {@link ArgosyAdmin} does with consumer groups. */
+/** Implements the consumer group operations of {@link ArgosyAdmin}. */
 record AdminGroups(AdminScope scope) {
 
     boolean create(ConfigureGroupRequest request) {
@@ -43,7 +43,7 @@ record AdminGroups(AdminScope scope) {
         change(cluster, places, request);
     }
 
-    /** Broker groups that are down copy it when they are back. */
+    /** Broker groups that are down copy the change when they return. */
     private void change(
             AdminScope.Cluster cluster, Map<String, DescribeGroupResponse> places, ConfigureGroupRequest request) {
         List<ConfigureGroupResponse> answers = configure(cluster.up(), places, request);
@@ -64,7 +64,7 @@ record AdminGroups(AdminScope scope) {
         }
     }
 
-    /** @param places that have the consumer group; the other broker groups create it */
+    /** @param places the broker groups that have the consumer group; the others create it */
     private List<ConfigureGroupResponse> configure(
             List<String> brokerGroups, Map<String, DescribeGroupResponse> places, ConfigureGroupRequest change) {
         Map<String, ConfigureGroupRequest> own = new TreeMap<>();
@@ -96,7 +96,7 @@ record AdminGroups(AdminScope scope) {
         return !places.isEmpty();
     }
 
-    /** Each broker group refuses for its own consumers alone, and the others would have forgotten the group by then. */
+    /** A broker group checks only its own consumers, so the others would already have deleted the consumer group. */
     private void requireNoConsumer(String brokerGroup, String name) {
         List<ClientInfo> consumers = scope.at(brokerGroup, "listing consumers").connectedClients(name);
         if (!consumers.isEmpty()) {
@@ -115,7 +115,7 @@ record AdminGroups(AdminScope scope) {
                 .reduce(GroupDescription::plus);
     }
 
-    /** Those of the broker groups that know the consumer group. */
+    /** Returns the description from each of these broker groups that has the consumer group. */
     Map<String, DescribeGroupResponse> places(List<String> brokerGroups, String name) {
         DescribeGroupRequest request =
                 DescribeGroupRequest.newBuilder().setName(name).build();
@@ -137,7 +137,7 @@ record AdminGroups(AdminScope scope) {
         return List.copyOf(all.values());
     }
 
-    /** In all broker groups that have the topic. */
+    /** Resets the offsets in all broker groups that host the topic. */
     ArgosyAdmin.Sought seek(SeekGroupRequest request) {
         List<String> brokerGroups = scope.brokerGroups();
         List<String> withTopic = List.copyOf(

@@ -21,7 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** What {@link ArgosyAdmin} does with the dead letters of one consumer group that a filter wants. */
+/** Reads and redrives the dead-letter messages of one consumer group that match a filter. */
 record AdminLetters(AdminScope scope, String group, Filter filter) {
 
     private record Place(int queueId, long offset) {}
@@ -39,7 +39,7 @@ record AdminLetters(AdminScope scope, String group, Filter filter) {
                 .toList();
     }
 
-    /** The first ones of each queue that have not gone back. */
+    /** Returns the positions of the first messages of each queue that have not been redriven. */
     private Set<Place> waiting(String brokerGroup, int max) {
         Set<Place> places = new HashSet<>();
         int queues = 1;
@@ -58,7 +58,7 @@ record AdminLetters(AdminScope scope, String group, Filter filter) {
         return places;
     }
 
-    /** A search finds those that have gone back as well. */
+    /** Reads the messages at these positions. The search also returns redriven messages, which are skipped. */
     private List<ReceivedMessage> read(String brokerGroup, Set<Place> wanted, int max) {
         FindMessagesRequest.Builder request = FindMessagesRequest.newBuilder()
                 .setTopic(ResourceNames.DEAD_LETTER_PREFIX + group)
@@ -125,7 +125,7 @@ record AdminLetters(AdminScope scope, String group, Filter filter) {
         return moved;
     }
 
-    /** One without letters may be mistyped. */
+    /** Distinguishes a mistyped name from a consumer group without dead-letter messages. */
     private void requireGroup(List<String> brokerGroups) {
         if (new AdminGroups(scope).places(brokerGroups, group).isEmpty()) {
             throw AdminScope.noGroup(group);
@@ -141,7 +141,7 @@ record AdminLetters(AdminScope scope, String group, Filter filter) {
         return scope.at(brokerGroup, "listing dead letters of " + group).deadLetters(request, queueId, from);
     }
 
-    /** Empty if all are wanted: any condition needs the right to read the letters. */
+    /** Returns an empty string if all messages match, because any filter requires permission to read the messages. */
     private String expression(FilterType type) {
         FilterExpression wanted = filter.toProto();
         return wanted.getType() == type && !filter.equals(Filter.ALL) ? wanted.getExpression() : "";

@@ -22,22 +22,20 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * The broker groups that an admin client manages, and the blocking way to them.
+ * The broker groups that an {@link ArgosyAdmin} manages, and blocking requests to them.
  *
- * @param named empty for all that the cluster has
+ * @param named the names of the broker groups; empty for all
  */
 record AdminScope(AdminCalls calls, Set<String> named) {
 
-    /** The broker groups at one moment, by name. */
+    /** A snapshot of the broker groups. */
     record Cluster(List<GroupView> groups) {
 
         List<String> all() {
             return names(any -> true);
         }
 
-        /**
-         * Those of which the name servers hear nothing, as long as they hear of another: they may be gone for hours.
-         */
+        /** Returns the broker groups that are not connected to a name server, unless that is true for all of them. */
         List<String> down() {
             return groups.stream().anyMatch(Cluster::isHeard) ? names(group -> !isHeard(group)) : List.of();
         }
@@ -59,7 +57,7 @@ record AdminScope(AdminCalls calls, Set<String> named) {
                     .toList();
         }
 
-        /** The one that gets the topic if it is new, as the command line and the first message would choose. */
+        /** Chooses the broker group for a new topic, in the same way as the CLI and automatic topic creation. */
         String placeOf(String topic) {
             List<String> up = up();
             List<GroupView> takers = groups.stream()
@@ -72,7 +70,7 @@ record AdminScope(AdminCalls calls, Set<String> named) {
                     .getName();
         }
 
-        /** @param consequence of going on without those that are down */
+        /** @param consequence why the operation cannot continue without the broker groups that are down */
         void requireAll(String consequence) {
             if (!down().isEmpty()) {
                 throw new ArgosyException.NotReachable("broker group " + String.join(", ", down()) + " is down, and "
@@ -94,7 +92,7 @@ record AdminScope(AdminCalls calls, Set<String> named) {
                 .toList());
     }
 
-    /** All, as they are now. Fails at once if one is down: to ask it would take all the time, in vain. */
+    /** Returns all broker groups. Fails immediately if one is down, because a request to it would only time out. */
     List<String> brokerGroups() {
         Cluster cluster = cluster();
         cluster.requireAll("this operation needs a response from every broker group");
@@ -116,8 +114,8 @@ record AdminScope(AdminCalls calls, Set<String> named) {
     }
 
     /**
-     * Asks them at once. The answers of those that did it, in their order; the others have no such thing, or have it
-     * already.
+     * Sends a request to the broker groups in parallel, and returns the successful responses in the same order. Omits
+     * responses that say "not found" or "already exists".
      */
     <Q, R extends Message> Map<String, R> askEach(
             Collection<String> brokerGroups, MethodDescriptor<Q, R> method, Function<String, Q> request, String what) {

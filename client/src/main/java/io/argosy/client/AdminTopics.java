@@ -22,7 +22,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What {@link ArgosyAdmin} does with topics. */
+/** Implements the topic operations of {@link ArgosyAdmin}. */
 record AdminTopics(AdminScope scope) {
 
     boolean create(CreateTopicRequest request) {
@@ -78,10 +78,7 @@ record AdminTopics(AdminScope scope) {
         awaitRoute(name, queues);
     }
 
-    /**
-     * Until name servers have heard of it, they send clients to as many queues as there were, or as there are by
-     * default.
-     */
+    /** Waits until the name servers return routes with the new number of queues. */
     private void awaitRoute(String name, Map<String, Integer> queues) {
         ArgosyClient.await(scope.calls()
                 .routed(
@@ -109,7 +106,7 @@ record AdminTopics(AdminScope scope) {
                 .reduce(TopicDescription::plus);
     }
 
-    /** Those of the broker groups that have the topic. */
+    /** Returns the description from each of these broker groups that hosts the topic. */
     Map<String, DescribeTopicResponse> places(List<String> brokerGroups, String name) {
         DescribeTopicRequest request =
                 DescribeTopicRequest.newBuilder().setName(name).build();

@@ -9,16 +9,19 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Manages topics, consumer groups and dead letters. Immutable, and closed with its client.
+ * Manages topics, consumer groups and dead-letter messages. Instances are immutable, and are closed with their client.
  *
- * <p>The client needs a user, by {@link ArgosyClient.Builder#accessKey} or a certificate, also while access control is
- * off. Lists hold what the user may describe; all else needs the rights that the same command of {@code argosy} needs.
- * Names are full ones, such as {@code shop%orders}, whatever the client's namespace.
+ * <p>The client must authenticate as a user, with {@link ArgosyClient.Builder#accessKey} or a certificate, even while
+ * access control is off. Lists contain only the resources that the user may describe. Every other method needs the
+ * same permissions as the equivalent {@code argosy} command. Names must include their namespace, such as
+ * {@code shop%orders}, regardless of the client's namespace.
  *
- * <p>Each method waits, and asks all broker groups: if one does not answer in time, it fails and names it; at once if
- * name servers know that it is down. Creating and altering do without a group that is down, which takes the settings
- * when it is back; but not for queues, types, and new topics of type FIFO. Requests are repeated through a change of
- * leader. After an {@link ArgosyException}, calling the method again does no harm.
+ * <p>Each method blocks and sends requests to all broker groups. If a broker group does not respond in time, the method
+ * fails and names it. The method fails immediately if the name servers know that the broker group is down. Methods that
+ * create or alter a resource succeed without such a broker group, which copies the settings when it returns. This does
+ * not apply to changes of a topic's queues or type, or to the creation of a FIFO topic.
+ *
+ * <p>Requests are retried during a leader change. It is safe to call a method again after an {@link ArgosyException}.
  */
 public final class ArgosyAdmin {
 
@@ -34,13 +37,13 @@ public final class ArgosyAdmin {
         this.scope = scope;
     }
 
-    /** One that tries each request to the cluster for this time, and not for 30 s. A method makes several. */
+    /** Returns an instance that retries each request for this time instead of 30 s. A method sends several requests. */
     public ArgosyAdmin withTimeout(Duration timeout) {
         return new ArgosyAdmin(
                 new AdminScope(scope.calls().withTimeout(Checks.positive(timeout, "timeout")), scope.named()));
     }
 
-    /** One that knows only these broker groups: to place a topic, or to go on while another group is down. */
+    /** Returns an instance limited to these broker groups, to place a topic or to work while another one is down. */
     public ArgosyAdmin inBrokerGroups(String... names) {
         if (names.length == 0) {
             throw new IllegalArgumentException("name at least one broker group");
@@ -56,34 +59,39 @@ public final class ArgosyAdmin {
     }
 
     /**
-     * Creates a topic in one broker group, chosen evenly. Clients can use it at once.
+     * Creates a topic in one broker group. Topics are distributed evenly. Clients can use the topic immediately.
      *
-     * @return false if there is one, which stays as it is; also if an earlier attempt made it and its answer was lost
+     * @return false if the topic already exists, in which case it is not changed; also false if an earlier attempt
+     *     created it and the response was lost
      */
     public boolean createTopic(String name, TopicOptions options) {
         return new AdminTopics(scope).create(options.toCreate(Checks.topic(name)));
     }
 
-    /** @throws ArgosyException.Refused with the code 40402 if there is no such topic */
+    /**
+     * Changes the settings of a topic.
+     *
+     * @throws ArgosyException.Refused with code 40402 if the topic does not exist
+     */
     public void alterTopic(String name, TopicOptions options) {
         new AdminTopics(scope).alter(options.toAlter(name));
     }
 
     /**
-     * Deletes a topic and all its messages. For a day {@code argosy topic undelete} brings it back.
+     * Deletes a topic and all its messages. {@code argosy topic undelete} can restore it for 24 hours.
      *
-     * @return false if there is none
+     * @return false if the topic does not exist
      */
     public boolean deleteTopic(String name) {
         return new AdminTopics(scope).delete(name);
     }
 
-    /** Empty if there is none. */
+    /** Describes a topic; empty if it does not exist. */
     public Optional<TopicDescription> describeTopic(String name) {
         return new AdminTopics(scope).describe(name);
     }
 
-    /** By name, with those of dead letters. */
+    /** Lists all topics by name, including dead-letter queues. */
     public List<TopicDescription> topics() {
         return new AdminTopics(scope).list();
     }
@@ -91,30 +99,34 @@ public final class ArgosyAdmin {
     // --- consumer groups
 
     /**
-     * Creates a consumer group with settings of its own. Any name that a consumer uses makes a group as well.
+     * Creates a consumer group with custom settings. A consumer also creates its group when it first connects.
      *
-     * @return false if there is one, which stays as it is
+     * @return false if the consumer group already exists, in which case it is not changed
      */
     public boolean createGroup(String name, GroupOptions options) {
         return new AdminGroups(scope).create(options.toConfigure(Checks.group(name)));
     }
 
-    /** @throws ArgosyException.Refused with the code 40403 if there is no such group */
+    /**
+     * Changes the settings of a consumer group.
+     *
+     * @throws ArgosyException.Refused with code 40403 if the consumer group does not exist
+     */
     public void alterGroup(String name, GroupOptions options) {
         new AdminGroups(scope).alter(options.toConfigure(name));
     }
 
     /**
-     * Forgets a consumer group and how far it has come. For a day {@code argosy group undelete} brings it back.
+     * Deletes a consumer group and its offsets. {@code argosy group undelete} can restore it for 24 hours.
      *
-     * @return false if there is none
-     * @throws ArgosyException.Refused while consumers of it are connected
+     * @return false if the consumer group does not exist
+     * @throws ArgosyException.Refused if the consumer group has connected consumers
      */
     public boolean deleteGroup(String name) {
         return new AdminGroups(scope).delete(name);
     }
 
-    /** Its settings, and how far it is in each queue; empty if there is none. */
+    /** Returns a consumer group's settings and its offsets in each queue; empty if it does not exist. */
     public Optional<GroupDescription> describeGroup(String name) {
         return new AdminGroups(scope).describe(name);
     }
@@ -127,17 +139,19 @@ public final class ArgosyAdmin {
     // --- seek
 
     /**
-     * What a seek has changed.
+     * The effect of an offset reset.
      *
-     * @param again messages that the group gets once more
-     * @param skipped unread ones that it does not get
+     * @param again the number of messages that the consumer group receives again
+     * @param skipped the number of unread messages that the consumer group skips
      */
     public record Sought(long again, long skipped) {}
 
     /**
-     * Lets a group go on at the first message that there is. Its consumers may run: what they hold comes again.
+     * Resets a consumer group's offsets to the oldest retained message. Consumers can stay connected; their in-flight
+     * messages are redelivered.
      *
-     * @throws ArgosyException.Refused with the code 40402 if there is no such topic, 40403 if there is no such group
+     * @throws ArgosyException.Refused with code 40402 if the topic does not exist, or 40403 if the consumer group
+     *     does not exist
      */
     public Sought seekToBeginning(String group, String topic) {
         return new AdminGroups(scope).seek(seek(group, topic).setEarliest(true).build());
@@ -170,33 +184,34 @@ public final class ArgosyAdmin {
 
     // --- dead letters
 
-    /** As {@link #deadLetters(String, Filter, int)}, of all letters. */
+    /** As {@link #deadLetters(String, Filter, int)}, without a filter. */
     public List<ReceivedMessage> deadLetters(String group, int max) {
         return deadLetters(group, Filter.ALL, max);
     }
 
     /**
-     * The oldest dead letters of a group that have not gone back; nothing is taken out. Properties such as
-     * {@code DLQ_FAILURE} and {@code DLQ_ORIGIN_TOPIC} say why each is there.
+     * Returns the oldest dead-letter messages of a consumer group that have not been redriven, and removes none.
+     * Properties such as {@code DLQ_FAILURE} and {@code DLQ_ORIGIN_TOPIC} describe each failure.
      *
-     * @param max 1 to 10,000
-     * @throws ArgosyException.Refused with the code 40403 if there is no such group
+     * @param max from 1 to 10,000
+     * @throws ArgosyException.Refused with code 40403 if the consumer group does not exist
      */
     public List<ReceivedMessage> deadLetters(String group, Filter filter, int max) {
         return new AdminLetters(scope, group, filter).oldest(Checks.within(max, 1, 10_000, "max"));
     }
 
-    /** As {@link #redrive(String, Filter)}, of all letters. */
+    /** As {@link #redrive(String, Filter)}, without a filter. */
     public long redrive(String group) {
         return redrive(group, Filter.ALL);
     }
 
     /**
-     * Sends dead letters back to the topics that they came from, each once, and message groups in their order. All
-     * consumer groups of those topics get them; {@link #redriveToGroup(String, Filter)} avoids that.
+     * Redrives dead-letter messages to their original topics. Each message is redriven once, and message groups keep
+     * their order. All consumer groups of those topics receive the messages; {@link #redriveToGroup(String, Filter)}
+     * avoids that.
      *
-     * @return how many went back; fewer if an answer was lost on its way
-     * @throws ArgosyException.Refused with the code 40403 if there is no such group
+     * @return the number of redriven messages; too low if a response was lost
+     * @throws ArgosyException.Refused with code 40403 if the consumer group does not exist
      */
     public long redrive(String group, Filter filter) {
         return new AdminLetters(scope, group, filter).redrive(false);

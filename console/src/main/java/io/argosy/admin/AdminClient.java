@@ -36,8 +36,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Calls of operators: finds the replicas through the cluster's client ports. With the cluster secret the calls go to
- * the admin ports, else, for a user, to the client ports.
+ * Sends admin requests to the replicas of a cluster, and retries them. Requests go to the admin ports if there is a
+ * cluster secret, and otherwise to the client ports as a user.
  */
 public final class AdminClient implements AutoCloseable {
 
@@ -89,13 +89,13 @@ public final class AdminClient implements AutoCloseable {
         }
     }
 
-    /** That of the cluster, which users have no need to know. */
+    /** Returns the cluster secret; fails if the caller authenticates as a user. */
     public ClusterSecret secret() {
         return secret.orElseThrow(() -> CommandFailure.usage(
                 "this command requires the cluster secret: pass --secret-file or set ARGOSY_SECRET_FILE"));
     }
 
-    /** Whether it proves the cluster secret, and is no user. */
+    /** Whether requests authenticate with the cluster secret instead of a user. */
     public boolean hasSecret() {
         return secret.isPresent();
     }
@@ -137,7 +137,7 @@ public final class AdminClient implements AutoCloseable {
                         "there is no broker group '" + name + "'; the broker groups are: " + names(groups)));
     }
 
-    /** All there are; fails if there is none, so that an outage does not look like an empty cluster. */
+    /** Returns all broker groups. Fails if there are none, so that an outage does not look like an empty cluster. */
     public List<Group> groups() {
         List<Group> groups = cluster().groups();
         if (groups.isEmpty()) {
@@ -155,8 +155,8 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /**
-     * Asks the groups at the same time. One of which name servers hear nothing may have been gone for hours: beside
-     * others it gets one short try.
+     * Sends a request to the broker groups in parallel. A broker group that is not connected to a name server gets
+     * only one short attempt, unless that is true for all of them.
      *
      * @return as {@link AtOnce#ask}
      */
@@ -186,10 +186,7 @@ public final class AdminClient implements AutoCloseable {
         return String.join(", ", groups.stream().map(Group::name).toList());
     }
 
-    /**
-     * Repeats the question while no replica answers or leads, for as long as the user wants to try. If that is long, it
-     * says what it waits for.
-     */
+    /** Retries the request until the timeout while no replica responds or leads. Reports a long wait to the listener. */
     public <T> T patiently(Supplier<T> question) {
         return patiently(question, CommandFailure::isPassing);
     }
@@ -243,8 +240,8 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /**
-     * Asks a replica of the group, the leader first, until one answers. "No leader" is an answer too: what was to be
-     * changed may have been changed before the leader was lost.
+     * Sends the request to one replica after another, the leader first, until one responds. "No leader" is not retried,
+     * because a change may have been applied before the leader was lost.
      */
     public <T extends Message> T ask(Group group, Function<AdminBlockingStub, T> call) {
         return ask(group, call, AdminCalls::statusOf);
@@ -257,7 +254,7 @@ public final class AdminClient implements AutoCloseable {
                 failure -> failure.isPassing() && failure.code().isEmpty());
     }
 
-    /** The same in one round, for those that have a patience of their own. */
+    /** Tries each replica once, for callers that have their own retry policy. */
     public <T extends Message> T askOnce(Group group, Function<AdminBlockingStub, T> call) {
         return askOnce(group, call, AdminCalls::statusOf);
     }
@@ -320,7 +317,7 @@ public final class AdminClient implements AutoCloseable {
         }
     }
 
-    /** Asks all of them at once, so that those that are silent cost the time of one; in their order. */
+    /** Sends the request to the replicas in parallel, and returns their results in the same order. */
     public <T extends Message> List<Said<T>> askEach(List<Replica> replicas, Function<AdminBlockingStub, T> call) {
         return AtOnce.ask(replicas, replica -> askOne(replica, call)).stream()
                 .map(Supplier::get)

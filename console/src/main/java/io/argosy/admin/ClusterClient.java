@@ -17,10 +17,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The client ports of the cluster, as all commands use them. A question is asked again for as long as it may succeed
- * later and the user wants to try: so {@code --timeout} holds in every command.
- */
+/** Wraps the Java client, and retries each request until it succeeds, fails permanently or reaches the timeout. */
 public final class ClusterClient implements AutoCloseable {
 
     private static final long PAUSE_NANOS = Duration.ofMillis(100).toNanos();

@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Asks several broker groups for their part of an answer or of a change: one that cannot be asked costs its own part
- * only.
+ * Sends a query or a change to several broker groups. If a broker group is unavailable, only its part of the result is
+ * missing: this class reports a warning and records that the result is incomplete.
  */
 public final class EachBrokerGroup {
 
@@ -87,17 +87,16 @@ public final class EachBrokerGroup {
     }
 
     /**
-     * Answers of all groups that have one. They are asked at once, so that those that are down cost the time of one.
+     * Returns the responses of the broker groups, which are queried in parallel.
      *
-     * @param ask from a thread for each group; fails with {@link CommandFailure}; "not found" is no failure as long as
-     *     another group has it
-     * @throws CommandFailure if no group answers, none has it, or one refuses
+     * @param ask runs on one thread for each broker group; "not found" is ignored if another broker group responds
+     * @throws CommandFailure if no broker group responds, none has the resource, or one rejects the request
      */
     public <T> List<Part<T>> look(AdminClient admin, List<Group> groups, Function<Group, T> ask) {
         return collect(admin, groups, ask, false);
     }
 
-    /** As {@link #look}, but what one group refuses is left out if another one has done it. */
+    /** As {@link #look}, but a rejection is only a warning if another broker group applied the change. */
     public <T> List<Part<T>> change(AdminClient admin, List<Group> groups, Function<Group, T> change) {
         return collect(admin, groups, change, true);
     }
@@ -165,7 +164,7 @@ public final class EachBrokerGroup {
         say.accept("warning: " + what + " was skipped: " + why.getMessage());
     }
 
-    /** Fails if a group that was asked so far is silent. */
+    /** Fails if any broker group queried so far was unreachable or had no leader. */
     public void requireAll(String consequence) {
         requireAll(consequence, "or select the other broker groups with --broker-group");
     }
@@ -179,7 +178,7 @@ public final class EachBrokerGroup {
         }
     }
 
-    /** The command is whole without the groups that could not be asked. */
+    /** Treats the result as complete without the unreachable broker groups. */
     public void doWithoutTheSilent() {
         leftOut.clear();
     }

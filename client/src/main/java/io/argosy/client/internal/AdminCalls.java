@@ -16,26 +16,26 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * Calls of operators, on the client ports. A call is repeated until its time is over, also after an unknown outcome, so
- * only what may happen twice is asked here. Futures fail with a {@link CallFailure}. Immutable.
+ * Sends admin requests to the client ports. A request is retried until the timeout, even after an unknown outcome, so
+ * it must be idempotent. Futures fail with a {@link CallFailure}. Immutable.
  */
 public record AdminCalls(ClusterLink link, ClientIdentity identity, Duration timeout) {
 
     private static final long AGAIN_MILLIS = 20;
 
-    /** Name servers hear of a change within moments; one that does not is no reason to fail what has happened. */
+    /** Name servers normally learn of a change quickly. If they do not, the completed operation still succeeds. */
     private static final Duration ROUTE_PATIENCE = Duration.ofSeconds(2);
 
     public AdminCalls withTimeout(Duration other) {
         return new AdminCalls(link, identity, other);
     }
 
-    /** By the client's clock. */
+    /** Returns the time of the client's clock. */
     public Instant now() {
         return link.settings().clock().instant();
     }
 
-    /** All that the cluster has now; fails if there is none, so that an outage does not look like an empty cluster. */
+    /** Returns all broker groups. Fails if there are none, so that an outage does not look like an empty cluster. */
     public CompletableFuture<List<GroupView>> brokerGroups() {
         return brokerGroups(link.nanoTime() + timeout.toNanos(), 0);
     }
@@ -62,10 +62,9 @@ public record AdminCalls(ClusterLink link, ClientIdentity identity, Duration tim
     }
 
     /**
-     * The answer of a broker group. That something is not there, or is there already, is an answer: see
-     * {@link #statusOf}.
+     * Sends a request to a broker group. "Not found" and "already exists" are normal responses; see {@link #statusOf}.
      *
-     * @param what for error messages: "creating topic t"
+     * @param what the operation for error messages, such as "creating topic t"
      */
     public <Q, R extends Message> CompletableFuture<R> ask(
             String brokerGroup, MethodDescriptor<Q, R> method, Q request, String what) {
@@ -79,7 +78,7 @@ public record AdminCalls(ClusterLink link, ClientIdentity identity, Duration tim
                 AdminCalls::asClientsHearIt);
     }
 
-    /** Each answer to operators has this field. */
+    /** Returns the status field, which every admin response has. */
     public static AdminStatus statusOf(Message answer) {
         return (AdminStatus) answer.getField(answer.getDescriptorForType().findFieldByName("status"));
     }
@@ -100,7 +99,7 @@ public record AdminCalls(ClusterLink link, ClientIdentity identity, Duration tim
         return status(code, said.getMessage());
     }
 
-    /** Without a leader a replica lists the names alone. A lag of 0 in their place would be a wrong answer. */
+    /** Without a leader, a replica lists only names. Reporting a lag of 0 instead would be wrong. */
     private static boolean lacksFigures(Message answer) {
         return (answer instanceof ListTopicsResponse topics && topics.getFiguresCount() < topics.getTopicsCount())
                 || (answer instanceof ListGroupsResponse groups && groups.getFiguresCount() < groups.getGroupsCount());
@@ -110,7 +109,7 @@ public record AdminCalls(ClusterLink link, ClientIdentity identity, Duration tim
         return Status.newBuilder().setCode(code).setMessage(message).build();
     }
 
-    /** Done once clients are told a route as wanted, or after two seconds. This client's producers have it then. */
+    /** Completes when the route matches, or after two seconds. This client's producers then use that route. */
     public CompletableFuture<Void> routed(String topic, Predicate<Route> wanted) {
         return routed(topic, wanted, link.nanoTime() + ROUTE_PATIENCE.toNanos());
     }
