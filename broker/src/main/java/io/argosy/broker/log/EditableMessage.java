@@ -1,9 +1,12 @@
 package io.argosy.broker.log;
 
+import com.google.protobuf.Duration;
 import io.argosy.proto.v2.DeadLetterQueue;
 import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.SystemProperties;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 
 /**
  * A stored message, parsed so that the broker can read its attributes and store a changed copy. It hides the stored
@@ -42,6 +45,14 @@ public final class EditableMessage {
     /** Returns the topic under the name that the producer used. */
     public String topic() {
         return message.getTopic().getName();
+    }
+
+    /** Returns how long the producer of a half message asks the broker to wait before the first status check. */
+    public Optional<Duration> transactionRecoveryDuration() {
+        SystemProperties system = message.getSystemProperties();
+        return system.hasOrphanedTransactionRecoveryDuration()
+                ? Optional.of(system.getOrphanedTransactionRecoveryDuration())
+                : Optional.empty();
     }
 
     public String property(String name, String defaultValue) {

@@ -1,8 +1,6 @@
 package io.argosy.broker.leader.timer;
 
-import com.google.protobuf.Duration;
-import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.SystemProperties;
+import io.argosy.broker.log.EditableMessage;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -18,12 +16,10 @@ final class CheckImmunity {
     private CheckImmunity() {}
 
     /** At least {@link OrphanChecks#FIRST_MILLIS}, which also applies if the property is not a number. */
-    static long millisOf(Message half) {
-        SystemProperties system = half.getSystemProperties();
-        Duration asked = system.getOrphanedTransactionRecoveryDuration();
-        long millis = system.hasOrphanedTransactionRecoveryDuration()
-                ? millis(asked.getSeconds()) + asked.getNanos() / 1_000_000
-                : millis(seconds(half.getUserPropertiesOrDefault(PROPERTY, "0")));
+    static long millisOf(EditableMessage half) {
+        long millis = half.transactionRecoveryDuration()
+                .map(asked -> millis(asked.getSeconds()) + asked.getNanos() / 1_000_000)
+                .orElseGet(() -> millis(seconds(half.property(PROPERTY, "0"))));
         return Math.max(OrphanChecks.FIRST_MILLIS, millis);
     }
 

@@ -19,7 +19,6 @@ import io.argosy.broker.state.topic.TopicView;
 import io.argosy.broker.state.topic.Topics;
 import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ProducerQuestion;
-import io.argosy.proto.v2.Message;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
@@ -134,7 +133,7 @@ public final class OrphanChecks implements QuestionSource, AskedTransactions, Au
     private static long firstCheckMillis(WaitingMessage half) {
         try {
             return half.dueMillis()
-                    + CheckImmunity.millisOf(Message.parseFrom(half.bytes().duplicate()));
+                    + CheckImmunity.millisOf(EditableMessage.parse(half.bytes().duplicate()));
         } catch (IOException e) {
             return half.dueMillis() + FIRST_MILLIS; // Building the check logs the failure.
         }
