@@ -152,7 +152,7 @@ public final class ClassicClients implements SecondProtocol {
         return parts.keys.judgesRoutes();
     }
 
-    @SuppressWarnings("unchecked") // All services here are over bytes.
+    @SuppressWarnings("unchecked") // All services of the port have bytes as requests and responses.
     ServerMethodDefinition<ByteString, ByteString> method(MethodDescriptor<?, ?> method) {
         for (ServerServiceDefinition service : parts.services) {
             ServerMethodDefinition<?, ?> found = service.getMethod(method.getFullMethodName());

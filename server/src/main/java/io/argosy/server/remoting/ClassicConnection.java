@@ -31,35 +31,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection of a classic client: frames in, frames out.
+ * The Netty handler of one remoting connection: it decodes request frames and writes response frames.
  *
- * <p>For maintainers. The port goes on taking the connection for one of gRPC that has not said a word: it writes an end
- * of its own kind after two minutes, which is dropped here, and closes the connection when the port stops, which waits
- * here for the answers.
+ * <p>The port's gRPC server still treats the connection as a silent gRPC connection. After two minutes it writes its
+ * own closing frames, which this handler drops. When the port stops, it closes the connection, which this handler
+ * delays until the pending responses are written.
  */
 public final class ClassicConnection extends ByteToMessageDecoder
         implements ChannelOutboundHandler, SecondProtocol.Handler {
 
     private static final Logger log = LoggerFactory.getLogger(ClassicConnection.class);
 
-    /** Clients send a heartbeat every 30 s. */
+    /** The idle time after which the connection is closed. Clients send a heartbeat every 30 s. */
     private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(120);
 
-    /** For answers that are under way when the port closes. */
+    /** How long pending responses may take when the port closes. */
     private static final long LEAVING_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** A client that does not read for so long is cut off. */
+    /** The time after which a client that does not read is disconnected. */
     private static final long UNREAD_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** For a large request; clients wait for 3 s. */
+    /** How long a large request may wait for memory. Clients wait for 3 s. */
     private static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** For a client to answer a request of this server. */
+    /** How long the client may take to respond to a request of this server. */
     private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final int HEADER_BYTES_MAX = 64 << 10;
 
-    /** Of requests that wait for their answers: pulls of some 5,000 queues. */
+    /** The maximum memory of the connection's unanswered requests; enough for the pulls of about 5,000 queues. */
     private static final long HELD_BYTES_MAX = 4 << 20;
 
     private static final String ONLY_BROKERS =
@@ -75,7 +75,7 @@ public final class ClassicConnection extends ByteToMessageDecoder
     /** Requests of this server that the client has not answered. */
     private final Map<Integer, Consumer<Frame>> asked = new ConcurrentHashMap<>();
 
-    /** Answer requests that wait for something, because the port closes. */
+    /** The actions that respond to long-polling requests when the port closes. */
     private final Set<Runnable> whenLeaving = ConcurrentHashMap.newKeySet();
 
     private final AtomicInteger opaques = new AtomicInteger();
@@ -85,10 +85,10 @@ public final class ClassicConnection extends ByteToMessageDecoder
     private volatile @Nullable ChannelHandlerContext context;
     private volatile Optional<FrameWriter> writer = Optional.empty();
 
-    // On the connection's thread.
+    // These fields are used on the connection's thread.
     private long heardNanos;
     private long grantedBytes;
-    /** The share of the request memory from which the frame that is arriving has its bytes. */
+    /** The share of the request memory that is charged for the arriving frame. */
     private Optional<ByteBudget> frameMemory = Optional.empty();
     /** The user of the last frame with a valid key; empty before the first one. */
     private volatile String verifiedUser = "";
@@ -102,7 +102,7 @@ public final class ClassicConnection extends ByteToMessageDecoder
     /** Present while a header that is too large is being skipped. */
     private Optional<OversizedHeader> oversized = Optional.empty();
 
-    /** Read on other threads, too. */
+    /** Present once the port has begun to close the connection. Other threads read it too. */
     private volatile Optional<ChannelPromise> leaving = Optional.empty();
 
     ClassicConnection(ClassicClients clients, ClientConnection connection, Optional<String> refusal) {
@@ -148,7 +148,8 @@ public final class ClassicConnection extends ByteToMessageDecoder
     public void handlerAdded(ChannelHandlerContext added) {
         context = added;
         writer = Optional.of(new FrameWriter(added));
-        // If this process dies, clients hear of a reset. After an orderly end, those up to 4.9.8 wait on for 30 s.
+        // If this process dies, clients get a TCP reset. After a normal close, clients up to 4.9.8 keep waiting for 30
+        // s.
         lingers(0);
         heardNanos = System.nanoTime();
         lookForSilence(SILENCE_NANOS);
@@ -234,7 +235,7 @@ public final class ClassicConnection extends ByteToMessageDecoder
         int bodyBytes = (int) frameBytes - headBytes;
         ByteString body = ByteString.copyFrom(in.nioBuffer(in.readerIndex(), bodyBytes));
         in.skipBytes(bodyBytes);
-        giveBackMemory(); // The calls that are made of it count for themselves.
+        giveBackMemory(); // The calls for this frame are charged separately.
         received(frame.withBody(body));
     }
 
@@ -278,7 +279,7 @@ public final class ClassicConnection extends ByteToMessageDecoder
         }
     }
 
-    /** Small frames always are; large ones when there is memory for them. */
+    /** Returns whether the frame can be read or rejected now. A large frame has to wait for memory. */
     private boolean isLetIn(long frameBytes) {
         if (frameBytes <= ByteBudget.SMALL_BYTES_MAX || grantedBytes > 0) {
             return true;
@@ -326,12 +327,15 @@ public final class ClassicConnection extends ByteToMessageDecoder
         return verifiedUser.isEmpty() ? connection.user() : verifiedUser;
     }
 
-    /** A signature covers the body, so a frame can be attributed before it arrives only by the earlier frames. */
+    /**
+     * Returns whether no user is known for the arriving frame. Its signature covers the body, so only earlier frames
+     * can identify the user.
+     */
     private boolean isUnauthenticated() {
         return user().isEmpty() && clients.needsKeys();
     }
 
-    /** Other clients need the memory, so the frame must arrive soon. */
+    /** Records the memory for a large frame. The frame must then arrive soon, because other clients need the memory. */
     private void granted(long frameBytes) {
         grantedBytes = frameBytes;
         int before = frames.get();
@@ -367,7 +371,7 @@ public final class ClassicConnection extends ByteToMessageDecoder
         awaitsMemory = false;
         readIfPossible();
         try {
-            channelRead(context(), Unpooled.EMPTY_BUFFER); // Looks again at what came before.
+            channelRead(context(), Unpooled.EMPTY_BUFFER); // Decodes the bytes that are already buffered.
         } catch (Exception e) {
             context().fireExceptionCaught(e);
         }
@@ -417,7 +421,7 @@ public final class ClassicConnection extends ByteToMessageDecoder
         }
     }
 
-    /** The client waits until its own time is over. */
+    /** Ends a request without a response, so that it times out in the client. */
     void leaveUnanswered(Request request) {
         if (request.frame.isOneWay()) {
             request.written();
@@ -435,9 +439,9 @@ public final class ClassicConnection extends ByteToMessageDecoder
     }
 
     /**
-     * Asks the client.
+     * Sends a request to the client.
      *
-     * @param answered on the connection's thread; with an error if there was no answer in time
+     * @param answered receives the response on the connection's thread, or an error if none arrives in time
      */
     public void ask(int code, Map<String, String> fields, ByteString body, Consumer<Frame> answered) {
         int opaque = opaques.incrementAndGet();
@@ -452,7 +456,7 @@ public final class ClassicConnection extends ByteToMessageDecoder
         });
     }
 
-    /** Tells the client something that it does not answer. */
+    /** Sends a one-way request to the client. */
     public void tell(int code, Map<String, String> fields, ByteString body) {
         writeCounted(Frame.request(code, opaques.incrementAndGet(), true, fields, body));
     }
@@ -461,7 +465,9 @@ public final class ClassicConnection extends ByteToMessageDecoder
         writer.orElseThrow().write(frame, written);
     }
 
-    /** Before the connection closes. From another thread, the close is queued behind the scheduled flush anyway. */
+    /**
+     * Flushes before the connection closes. From another thread, the close is queued behind the scheduled flush anyway.
+     */
     private void flushPending() {
         if (context().executor().inEventLoop()) {
             writer.orElseThrow().flush();
@@ -481,7 +487,7 @@ public final class ClassicConnection extends ByteToMessageDecoder
         }
     }
 
-    /** A client that does not read its answers may not ask for more. */
+    /** Stops reading while the client does not read its responses, or a frame waits for memory. */
     private void readIfPossible() {
         context()
                 .channel()
@@ -489,7 +495,7 @@ public final class ClassicConnection extends ByteToMessageDecoder
                 .setAutoRead(!awaitsMemory && context().channel().isWritable());
     }
 
-    /** Whether it may be told more by itself: otherwise that would wait in memory. */
+    /** Returns whether the server can send the client a request now, without buffering it in memory. */
     public boolean takesMore() {
         return context().channel().isWritable() && !answerMemory().isFull();
     }
@@ -499,7 +505,7 @@ public final class ClassicConnection extends ByteToMessageDecoder
         return connection.limits().answers().of(user());
     }
 
-    /** What no request waits for counts until the client has read it. */
+    /** Writes a request of this server, and charges it to the response memory until the client has read it. */
     private void writeCounted(Frame frame) {
         ByteBudget answers = answerMemory();
         int bytes = frame.body().size();
@@ -518,15 +524,15 @@ public final class ClassicConnection extends ByteToMessageDecoder
                 answers);
     }
 
-    /** The port stops: the connection ends when all requests are answered. */
+    /** Returns whether the port is stopping. The connection then closes when all requests are answered. */
     public boolean isLeaving() {
         return leaving.isPresent();
     }
 
     /**
-     * Runs the action at once if it is leaving already.
+     * Runs the action when the port begins to close the connection, or immediately if it already has.
      *
-     * @return ends the watch
+     * @return a handle that unregisters the action
      */
     public Runnable onLeaving(Runnable action) {
         whenLeaving.add(action);
@@ -536,9 +542,9 @@ public final class ClassicConnection extends ByteToMessageDecoder
         return () -> whenLeaving.remove(action);
     }
 
-    // ---- the end ----
+    // ---- closing ----
 
-    /** Closes it at once: the client connects again, or asks elsewhere. */
+    /** Closes the connection immediately. The client reconnects, or uses another server. */
     void end() {
         flushPending();
         var unused = context().close();
@@ -560,7 +566,7 @@ public final class ClassicConnection extends ByteToMessageDecoder
         end();
     }
 
-    /** The port stops, or needs the place. */
+    /** Closes the connection gracefully, because the port is stopping or needs room for another connection. */
     @Override
     public void close(ChannelHandlerContext channel, ChannelPromise promise) {
         leaving = Optional.of(promise);
@@ -576,7 +582,7 @@ public final class ClassicConnection extends ByteToMessageDecoder
         flushPending();
         if (!promise.isDone()) {
             if (unanswered.get() == 0) {
-                lingers(-1); // The last answers may be on their way.
+                lingers(-1); // The last responses may still be in the socket's buffer.
             }
             var unused = context().close(promise);
         }
@@ -592,14 +598,14 @@ public final class ClassicConnection extends ByteToMessageDecoder
         return unanswered.get() > 0 || state.hasSessions();
     }
 
-    /** Only gRPC writes here, what no classic client understands. */
+    /** Drops the writes of the gRPC server, which a remoting client would not understand. */
     @Override
     public void write(ChannelHandlerContext channel, Object message, ChannelPromise promise) {
         ReferenceCountUtil.release(message);
         var unused = promise.setSuccess();
     }
 
-    // ---- as it is ----
+    // ---- operations that are passed on unchanged ----
 
     @Override
     public void bind(ChannelHandlerContext channel, SocketAddress address, ChannelPromise promise) {

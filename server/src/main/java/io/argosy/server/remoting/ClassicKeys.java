@@ -8,15 +8,15 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Knows whose access key signed a frame, and what its user may do beside calls that ask for rights themselves. Any
- * thread.
+ * Identifies the user whose access key signed a frame, and checks the permissions that no gRPC call checks.
+ * Thread-safe.
  */
 public interface ClassicKeys {
 
     /**
-     * For name servers, which know no users.
+     * Returns the implementation for a name server, which knows no users.
      *
-     * @param accessOn whether brokers must be asked who may know of a topic, from any thread
+     * @param accessOn whether a broker must be asked if a client may see a topic's route; called on any thread
      */
     static ClassicKeys ofBrokers(BooleanSupplier accessOn) {
         return new ClassicKeys() {
@@ -43,34 +43,35 @@ public interface ClassicKeys {
     }
 
     /**
-     * Whose key it is.
+     * Returns the user of the access key if the signature is valid.
      *
-     * @param signature base64 of HMAC-SHA1 over the bytes
-     * @param operator whether that matters while access control is off, too
+     * @param signature the Base64 form of the HMAC-SHA1 of the signed bytes
+     * @param operator whether to check the key even while access control is off
      */
     Identity identify(String accessKey, ByteString signed, String signature, boolean operator);
 
     /**
-     * Whether the port is closed to a client, for where it comes from.
+     * Returns why a client on another machine is not admitted; empty if it is admitted.
      *
-     * @param signed whose key it is, whatever the mode; asked only if that matters
-     * @return why a client on another machine is not let in
+     * @param signed identifies the user in every access mode; called only if the result depends on it
      */
     default Optional<String> keepsOut(Supplier<Identity> signed, ClientConnection connection) {
         return Optional.empty();
     }
 
-    /** Whether clients are told only of topics to which they have a right. */
+    /** Returns whether clients get only the routes of topics for which they have a permission. */
     default boolean judgesRoutes() {
         return false;
     }
 
-    /** Whether the user may ask for anything at all; empty for a client without a valid key. */
+    /** Returns whether the user may make any request. The name is empty for a client without a valid key. */
     default boolean letsIn(String user) {
         return true;
     }
 
-    /** A right of operators, which counts also while access control is off. */
+    /**
+     * Returns whether the user may manage the consumer group. This permission also applies while access control is off.
+     */
     default boolean mayManage(String user, String group) {
         return false;
     }

@@ -9,11 +9,11 @@ import java.util.Base64;
 import java.util.Optional;
 
 /**
- * What a classic client has signed, on its way from a name server, which knows no users, to a broker.
+ * The signature of a remoting request. A name server, which knows no users, forwards it to a broker in gRPC headers.
  *
- * @param signature base64 of HMAC-SHA1 over the bytes
+ * @param signature the Base64 form of the HMAC-SHA1 of the signed bytes
  */
-@SuppressWarnings("ArrayRecordComponent") // Nobody compares them.
+@SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
 public record ClassicSignature(String accessKey, byte[] signed, String signature) {
 
     private static final String KIND = "Classic";
@@ -42,7 +42,7 @@ public record ClassicSignature(String accessKey, byte[] signed, String signature
                 .find();
     }
 
-    /** Empty if the client is none of these. */
+    /** Returns the signature in the headers; empty if they have no remoting signature. */
     public static Optional<ClassicSignature> of(ClientHeaders headers) {
         String[] parts = headers.authorization().split(" ", -1);
         if (parts.length != 3 || !parts[0].equals(KIND)) {

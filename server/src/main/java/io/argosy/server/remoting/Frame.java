@@ -12,18 +12,18 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * One frame, request or answer.
+ * A request or response of the remoting protocol.
  *
- * <p>The binary header: code (2), language (1), version (2), opaque (4), flag (4), remark (4 + n), all fields (4 + n),
- * each as name (2 + n) and value (4 + n).
+ * <p>The binary header has this layout: code (2), language (1), version (2), opaque (4), flag (4), remark (4 + n), all
+ * fields (4 + n), each as name (2 + n) and value (4 + n).
  *
- * @param binary the form of its header; answers have that of their request
- * @param code what is wanted, or how it went
- * @param language as {@link Language} numbers them
- * @param version of the program, as classic clients count them
- * @param opaque pairs an answer with its request
- * @param remark text of an error; empty if there is none
- * @param fields each code has its own
+ * @param binary whether the header is binary instead of JSON; a response has the format of its request
+ * @param code the request code or response code
+ * @param language the sender's language, as numbered by {@link Language}
+ * @param version the sender's version, as an ordinal
+ * @param opaque the number that matches a response with its request
+ * @param remark the error text; empty if there is none
+ * @param fields the header fields, which depend on the code
  */
 public record Frame(
         boolean binary,
@@ -36,10 +36,10 @@ public record Frame(
         Map<String, String> fields,
         ByteString body) {
 
-    /** Of 5.3.3: with a low one, clients leave out what they may want. */
+    /** The ordinal of version 5.3.3. Clients do not use newer features with a server that reports a low version. */
     static final int OUR_VERSION = 479;
 
-    /** Total length and that of the header. */
+    /** The size of the two numbers that begin a frame: its length and the length of its header. */
     static final int PREFIX_BYTES = 8;
 
     /** The numbers of a binary header, with the lengths of the remark and of all fields. */
@@ -80,7 +80,7 @@ public record Frame(
         return named;
     }
 
-    /** What it takes in memory while it waits for its answer, without the body. */
+    /** Returns the memory that the frame takes while it waits for its response, without the body. */
     long heldBytes() {
         long bytes = HELD_BYTES_MIN;
         for (Map.Entry<String, String> field : fields.entrySet()) {
@@ -97,7 +97,7 @@ public record Frame(
         return new Frame(binary, result, 0, OUR_VERSION, opaque, RESPONSE, why, results, content);
     }
 
-    /** The same without its body and all fields but these. */
+    /** Returns a copy without the body, and with only the named fields. */
     Frame withoutContent(Set<String> names) {
         Map<String, String> kept = new HashMap<>(fields);
         kept.keySet().retainAll(names);
@@ -112,7 +112,7 @@ public record Frame(
         return (flag & ONE_WAY) != 0;
     }
 
-    /** Of the header, by the second number of the prefix. */
+    /** Returns the header length in the second number of the prefix. */
     public static int headerBytes(int second) {
         return second & HEADER_LENGTH;
     }
@@ -123,10 +123,10 @@ public record Frame(
     }
 
     /**
-     * Reads a frame without its body.
+     * Decodes a frame without its body.
      *
-     * @param second number of the prefix
-     * @throws IllegalArgumentException if it is none
+     * @param second the second number of the prefix
+     * @throws IllegalArgumentException if the header is malformed
      */
     public static Frame decode(int second, ByteBuffer header) {
         int form = second >>> 24;
@@ -176,7 +176,7 @@ public record Frame(
         return new Frame(true, code, language, version, opaque, flag, remark, fields, ByteString.EMPTY);
     }
 
-    /** @param in wraps a whole array */
+    /** @param in a buffer that wraps a whole array */
     @SuppressWarnings("ByteBufferBackingArray")
     private static String text(ByteBuffer in, int length) {
         if (length < 0 || length > in.remaining()) {
@@ -191,7 +191,7 @@ public record Frame(
         return new Frame(binary, code, language, version, opaque, flag, remark, fields, content);
     }
 
-    /** All but the body, which follows. */
+    /** Encodes the prefix and the header. The body follows them on the wire. */
     public byte[] encodeHead() {
         byte[] header = binary ? encodeBinary() : encodeJson().getBytes(UTF_8);
         return ByteBuffer.allocate(PREFIX_BYTES + header.length)

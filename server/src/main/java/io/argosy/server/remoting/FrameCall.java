@@ -13,20 +13,20 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A gRPC call within the process, made of a frame. Its handler takes it for one that came over the network. */
+/** An in-process gRPC call on behalf of a remoting client. To its handler it looks like a call from the network. */
 public final class FrameCall extends ServerCall<ByteString, ByteString> {
 
-    /** For calls that last. */
+    /** The timeout of a call without a deadline. */
     public static final long ENDLESS = 0;
 
     private static final Executor HERE = Runnable::run;
 
-    /** Hears the answers, on any thread. */
+    /** Receives the responses of a call, on any thread. */
     public interface Answers {
 
         void next(ByteString message);
 
-        /** The last word. */
+        /** Called once, when the call has ended. */
         void end(Status status);
     }
 
@@ -50,7 +50,7 @@ public final class FrameCall extends ServerCall<ByteString, ByteString> {
         this.answers = answers;
     }
 
-    /** @param nanos until it is cancelled; {@link #ENDLESS} for never */
+    /** @param nanos the timeout after which the call is cancelled, or {@link #ENDLESS} */
     public void start(Metadata headers, long nanos) {
         Context.CancellableContext context = nanos == ENDLESS
                 ? Context.ROOT.withCancellation()
@@ -60,12 +60,12 @@ public final class FrameCall extends ServerCall<ByteString, ByteString> {
         context.addListener(unused -> cancel(Status.DEADLINE_EXCEEDED), HERE);
     }
 
-    /** A request message. */
+    /** Passes a request message to the handler. */
     public void send(ByteString message) {
         listener().onMessage(message);
     }
 
-    /** There are no more of them. */
+    /** Tells the handler that no more request messages follow. */
     void halfClose() {
         listener().onHalfClose();
     }
@@ -77,7 +77,7 @@ public final class FrameCall extends ServerCall<ByteString, ByteString> {
         return handler;
     }
 
-    /** The client does not want it any more, or its time is over; nothing happens after the end. */
+    /** Cancels the call. Does nothing if the call has already ended. */
     public void cancel(Status why) {
         if (ended()) {
             listener().onCancel();
@@ -86,7 +86,7 @@ public final class FrameCall extends ServerCall<ByteString, ByteString> {
         }
     }
 
-    /** The client has read all answers. */
+    /** Tells the handler that the client has read all responses. */
     void read() {
         listener().onComplete();
     }
@@ -105,12 +105,12 @@ public final class FrameCall extends ServerCall<ByteString, ByteString> {
 
     @Override
     public void request(int messages) {
-        // They come as they are there: there is one, or few small ones.
+        // No flow control is needed: a call has one request message, or a few small ones.
     }
 
     @Override
     public void sendHeaders(Metadata headers) {
-        // Frames have none.
+        // Remoting responses have no gRPC headers.
     }
 
     @Override

@@ -10,10 +10,10 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * One JSON object, as classic clients send it. What is missing or of another type is read as nothing: clients of
- * several languages and ten years leave out different things.
+ * A JSON object that a remoting client sent. A member that is missing or has another type reads as empty, because
+ * clients of different languages and versions omit different members.
  *
- * @param members texts, {@link Number}s, {@link Boolean}s, lists and objects
+ * @param members strings, {@link Number}s, {@link Boolean}s, lists and objects
  */
 public record Json(Map<String, Object> members) {
 
@@ -21,7 +21,7 @@ public record Json(Map<String, Object> members) {
 
     public static final Json EMPTY = new Json(Map.of());
 
-    /** @throws IllegalArgumentException if it is no JSON object */
+    /** @throws IllegalArgumentException if the text is not a JSON object */
     public static Json parse(String text) {
         Reader reader = new Reader(text);
         Object value = reader.value(0);
@@ -63,14 +63,14 @@ public record Json(Map<String, Object> members) {
         return objects;
     }
 
-    /** All members that are texts, numbers or truth values, as texts. */
+    /** Returns all string, number and boolean members as strings. */
     public Map<String, String> texts() {
         Map<String, String> texts = new LinkedHashMap<>();
         members.keySet().forEach(name -> text(name).ifPresent(text -> texts.put(name, text)));
         return texts;
     }
 
-    /** Appends a text with its quotes. */
+    /** Appends a string as a quoted JSON string. */
     static StringBuilder quote(StringBuilder out, String text) {
         out.append('"');
         for (int i = 0; i < text.length(); i++) {
@@ -103,7 +103,7 @@ public record Json(Map<String, Object> members) {
 
     private static final class Reader {
 
-        /** For null, which a map cannot hold as it is; no question finds it. */
+        /** Stands for JSON's null. All accessors treat it as a missing member. */
         private static final Object NOTHING = List.of();
 
         private final String text;

@@ -2,7 +2,7 @@ package io.argosy.server.remoting;
 
 import java.util.List;
 
-/** The numbers of languages in binary headers, and versions as classic clients count them. */
+/** Converts the language numbers and version ordinals in the headers of remoting clients. */
 public final class Language {
 
     private static final List<String> NAMES = List.of(
@@ -11,7 +11,9 @@ public final class Language {
 
     private static final int OTHER = 7;
 
-    /** The ordinal of 4.9.0; since 3.x each version takes two numbers, and a minor one has ten patches. */
+    /**
+     * The ordinal of 4.9.0. Since 3.x, each version takes two ordinals, and each minor version has ten patch versions.
+     */
     private static final int OF_490 = 393;
 
     private static final int OF_460 = OF_490 - 60;
@@ -27,7 +29,10 @@ public final class Language {
         return NAMES.get(number < 0 || number >= NAMES.size() ? OTHER : number);
     }
 
-    /** Whether clients take an answer without a field that they need for a failure; others would read a zero. */
+    /**
+     * Returns whether clients in this language treat a response without a required field as a failure. Others would
+     * read 0.
+     */
     static boolean failsWithoutField(int number) {
         String name = name(number);
         return name.equals("JAVA") || name.equals("GO");
@@ -46,13 +51,13 @@ public final class Language {
         return name(number).equals("CPP");
     }
 
-    /** For instance {@code 4.9.8}, of 409. */
+    /** Returns the version for an ordinal, for example {@code 4.9.8} for 409. */
     public static String version(int ordinal) {
         int digits = 490 + (ordinal - OF_490) / 2;
         return digits < 300 ? "" : digits / 100 + "." + digits / 10 % 10 + "." + digits % 10;
     }
 
-    /** The other way; that of this server for a version of another form. */
+    /** Returns the ordinal of a version, or the ordinal of this server if the version has another form. */
     public static int ordinal(String version) {
         return version.matches("[3-9]\\.\\d\\.\\d")
                 ? OF_490 + 2 * (Integer.parseInt(version.replace(".", "")) - 490)

@@ -5,7 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Properties of a message in one text: each name, 0x01, value, 0x02. Names that servers and clients give a meaning. */
+/**
+ * The names of the special properties of remoting messages, and their encoding: name, 0x01, value, 0x02 for each
+ * property.
+ */
 public final class Properties {
 
     public static final String TAGS = "TAGS";
@@ -21,7 +24,7 @@ public final class Properties {
     public static final String PRODUCER_GROUP = "PGROUP";
     public static final String HALF = "TRAN_MSG";
 
-    /** Clients add it to a half message that was stored. */
+    /** Clients add this property to a half message after it was stored. */
     public static final String SENT_BEFORE = "__transactionId__";
 
     public static final String REPLY_TO = "REPLY_TO_CLIENT";

@@ -21,12 +21,12 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A request of a client, from its frame to the answer. Any thread may answer it, once. */
+/** A request of a remoting client, from its frame to its response. Any thread may respond to it, once. */
 public final class Request {
 
     private static final Logger log = LoggerFactory.getLogger(Request.class);
 
-    /** A heartbeat has some 300 bytes for each topic of each group. */
+    /** The maximum size of a JSON body. A heartbeat has about 300 bytes for each topic of each group. */
     public static final int TEXT_BYTES_MAX = 512 << 10;
 
     /**
@@ -48,10 +48,10 @@ public final class Request {
     /** The charge for this request until it is answered. */
     final long heldBytes;
 
-    /** Whose access key signed it, or whose certificate the client has shown; empty if there is none. */
+    /** The user of the request's access key or of the connection's certificate; empty if there is none. */
     public volatile String user = "";
 
-    /** When that was made by which it is known. */
+    /** The time at which the user's key was checked, or its certificate was issued. */
     volatile long userSinceMillis;
 
     private final List<Runnable> whenWritten = new ArrayList<>(1);
@@ -60,7 +60,7 @@ public final class Request {
 
     private final AtomicBoolean answered = new AtomicBoolean();
 
-    /** What happens if a call has no answer. */
+    /** Handles a call that ends without a response. */
     private volatile Consumer<String> failure = why -> answer(Result.ERROR, why);
 
     /** Handles a call that is rejected for its credentials or permissions. */
@@ -113,7 +113,7 @@ public final class Request {
         return find(name).filter("true"::equalsIgnoreCase).isPresent();
     }
 
-    /** Of requests that have text there. */
+    /** Parses the body as JSON. */
     public Json body() {
         if (frame.body().size() > TEXT_BYTES_MAX) {
             throw new Result.Refused(
@@ -128,12 +128,12 @@ public final class Request {
         }
     }
 
-    /** That the client names beside its plain names; 4.x clients write it into them. */
+    /** Returns the namespace that the client sends separately. 4.x clients put the namespace into the names instead. */
     public String namespace() {
         return flag(HAS_NAMESPACE) ? textOr(NAMESPACE, "") : "";
     }
 
-    /** What the cluster calls a topic or a group of this client. */
+    /** Returns the full name of a topic or group of this client. */
     public String full(String name) {
         return connection.clients().namespaces().full(namespace(), name);
     }
@@ -157,7 +157,7 @@ public final class Request {
         return Resource.newBuilder().setName(name).build();
     }
 
-    // ---- answers ----
+    // ---- responses ----
 
     public void answer(int code, String why) {
         answer(code, why, Map.of(), ByteString.EMPTY);
@@ -176,7 +176,7 @@ public final class Request {
             return;
         }
         if (RequestCode.GET_COMMITTED_OFFSET.matches(frame) && code != Result.DONE && code != Result.NOT_FOUND) {
-            // Clients up to 4.9.8 take any error for "nowhere yet", and go on behind messages that nobody has read.
+            // Clients up to 4.9.8 treat any error as "no offset", and would skip unread messages.
             log.debug(
                     "cannot return the committed offset to a remoting consumer group={} address={} reason={}",
                     textOr("consumerGroup", ""),
@@ -224,21 +224,21 @@ public final class Request {
         }
     }
 
-    /** There will be no other answer. */
+    /** Fails the request because a call for it got no usable response. */
     public void fail(String why) {
         failure.accept(why);
     }
 
     /**
-     * For calls beside this request: they do not answer it, and may last. So only that is kept of it which says who
-     * asks.
+     * Returns a request for calls that do not produce this request's response and may outlive it. It keeps only the
+     * data that identifies the client.
      */
     public Request apart(Consumer<String> failed) {
         Request beside = new Request(connection, frame.withoutContent(ABOUT_CLIENTS));
         beside.user = user;
         beside.userSinceMillis = userSinceMillis;
         beside.answered.set(true);
-        beside.written(); // Nothing of it ever is.
+        beside.written(); // A detached request has no response to write.
         beside.failure = failed;
         return beside;
     }
@@ -247,7 +247,7 @@ public final class Request {
         return answered.get();
     }
 
-    /** The connection has sent the answer, or is closed. */
+    /** Called when the connection has written the response, or has closed. */
     void written() {
         List<Runnable> actions;
         synchronized (whenWritten) {
@@ -337,7 +337,7 @@ public final class Request {
         }
     }
 
-    /** What the action refuses, or fails in, is the answer. */
+    /** Runs the action, and turns an exception into an error response. */
     void run(Runnable action) {
         try {
             action.run();
@@ -353,19 +353,22 @@ public final class Request {
         }
     }
 
-    /** Goes on when the call that was just answered is over: the next one may bring something into the log. */
+    /**
+     * Runs the action on the connection's thread, after the callback of the current call has returned. The action may
+     * propose a log entry.
+     */
     public void next(Runnable action) {
         connection.later(0, () -> run(action));
     }
 
-    /** Counts memory of the answer until the client has read it. */
+    /** Charges the bytes to the response memory until the client has read the response. */
     public void holds(long bytes) {
         ByteBudget answers = connection.answerMemory();
         answers.takeAnyway(bytes);
         whenWritten(() -> answers.giveBack(bytes));
     }
 
-    /** Runs the action when the client has the answer, or is gone; at once if that was before. */
+    /** Runs the action when the response is written or the connection closes, or immediately if that has happened. */
     public void whenWritten(Runnable action) {
         synchronized (whenWritten) {
             if (!isWritten) {

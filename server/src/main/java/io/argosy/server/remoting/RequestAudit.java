@@ -4,20 +4,22 @@ import io.argosy.server.remoting.ClassicAudit.Event;
 import io.argosy.server.remoting.ClassicAudit.Kind;
 
 /**
- * Audit events for the remoting requests that are served in this package. Requests that become administrative calls
- * are recorded by those calls.
+ * Writes the audit events of remoting requests. A request that calls the admin service is recorded by that service
+ * instead.
  */
 public record RequestAudit(ClassicAudit audit) {
 
-    /** A client chooses the names in its request, and a header can have 64 KiB. */
+    /**
+     * The maximum length of a recorded text. A client chooses the names in its request, and a header can have 64 KiB.
+     */
     private static final int CHARS_MAX = 300;
 
-    /** @param topic by its full name */
+    /** @param topic the full name of the topic */
     public void read(Request request, String topic) {
         record(Kind.READ, request.user, request, "read messages", "topic:" + topic, "");
     }
 
-    /** @param topic by its full name */
+    /** @param topic the full name of the topic */
     public void redelivered(Request request, String topic, String group) {
         record(Kind.READ, request.user, request, "redeliver messages to group " + group, "topic:" + topic, "");
     }

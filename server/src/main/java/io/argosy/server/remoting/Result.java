@@ -4,7 +4,7 @@ import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
 import io.argosy.wire.access.Quota;
 
-/** How a request went, as a code that classic clients act on. */
+/** The response codes of the remoting protocol, and their mapping from gRPC statuses. */
 public final class Result {
 
     public static final int DONE = 0;
@@ -17,7 +17,7 @@ public final class Result {
 
     public static final int UNKNOWN_CODE = 3;
 
-    /** The request itself is wrong: clients do not repeat it. */
+    /** The request is invalid. Clients do not retry it. */
     public static final int ILLEGAL = 13;
 
     /** Producers of all versions retry a send on another broker after this code. */
@@ -26,7 +26,10 @@ public final class Result {
     public static final int NO_RIGHT = 16;
     public static final int NO_TOPIC = 17;
 
-    /** Clients ask again from the next offset that the answer names; after the second one they skip to it. */
+    /**
+     * The pull found no new message. After this code and {@link #FILTERED}, clients pull again from the offset in the
+     * response.
+     */
     public static final int NOTHING_YET = 19;
 
     public static final int FILTERED = 20;
@@ -68,7 +71,7 @@ public final class Result {
         };
     }
 
-    /** Ends a request with an answer that says why. */
+    /** Thrown by a handler to reject its request with a response code and a reason. */
     public static final class Refused extends RuntimeException {
 
         private static final long serialVersionUID = 1;

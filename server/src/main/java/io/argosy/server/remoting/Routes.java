@@ -22,23 +22,23 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Where classic clients find a topic. They send again at once only to another broker name, so that each replica of a
- * group has one: the first to read and to write, the others to write. Queue 5 is queue 5 under each of them. How many
- * there are never changes while replicas come and go, because applications choose by it: the name of a dead one leads
- * to one that lives.
+ * Handles the route requests of remoting clients. Clients retry a send immediately only on another broker name, so each
+ * replica of a broker group has its own name: the first for reading and writing, the others for writing. All names lead
+ * to the same queues. The number of names never changes when a replica fails, because applications select queues by it;
+ * the name of a failed replica leads to a live one.
  */
 public final class Routes {
 
-    /** The cluster, as clients are told. */
+    /** The cluster name that clients see. */
     public static final String CLUSTER = "argosy";
 
-    /** Answers to requests of clients go there, and are stored nowhere. */
+    /** The topic to which clients send replies. Replies are not stored. */
     public static final String REPLY_TOPIC = CLUSTER + "_REPLY_TOPIC";
 
     /** {@code createTopic} of a client sends its request to the brokers in the route of this topic. */
     private static final String CREATE_TOPIC_KEY = "TBW102";
 
-    /** Clients wait for 3 s. */
+    /** Shorter than the 3 s for which clients wait. */
     private static final Duration PATIENCE = Duration.ofMillis(2500);
 
     private static final int FIELD_CHARS_MAX = 2000;
@@ -46,7 +46,7 @@ public final class Routes {
     private static final int READ = 4;
     private static final int WRITE = 2;
 
-    /** Since 4.9.4 clients take quoted keys; those of other languages before that did not. */
+    /** The ordinal of 4.9.4, the first version that accepts quoted numeric keys in JSON. */
     private static final int STANDARD_JSON = 401;
 
     private final RouteSource source;
@@ -61,7 +61,7 @@ public final class Routes {
 
     void route(Request request) {
         if (request.text("topic").equals(CREATE_TOPIC_KEY)) {
-            tell(request, CREATE_TOPIC_KEY); // It belongs to no namespace, and shows only the addresses of brokers.
+            tell(request, CREATE_TOPIC_KEY); // This topic has no namespace, and shows only broker addresses.
             return;
         }
         String topic = request.full(request.text("topic"));
@@ -69,8 +69,9 @@ public final class Routes {
     }
 
     /**
-     * Which brokers there are; open to all, as routes are. Tools ask each address, so that only living replicas have
-     * one. The dashboard looks up each name of a route here; the cluster has only the first one of each group.
+     * Responds with the brokers of the cluster, to any client. Only live replicas are listed, because tools query each
+     * address. The dashboard looks up every broker name of a route here, but the cluster lists only the first name of
+     * each broker group.
      */
     void brokers(Request request) {
         boolean quoted = isQuoted(request);
@@ -132,10 +133,10 @@ public final class Routes {
             return;
         }
         if (request.frame.fields().values().stream().mapToInt(String::length).sum() > FIELD_CHARS_MAX) {
-            // It may go on to a broker as headers, which have limits.
+            // A name server forwards the signed fields to a broker as headers, whose size is limited.
             throw new Result.Refused(Result.ILLEGAL, "the request is too long");
         }
-        // Whoever judges official clients says whether this one may know; the route itself has another form.
+        // The gRPC route query checks the permission. Its route is not used, because it has another form.
         request.call(
                 MessagingServiceGrpc.getQueryRouteMethod(),
                 request.clientId(""),
@@ -217,7 +218,7 @@ public final class Routes {
                 + String.join(",", queues) + "]}";
     }
 
-    /** Those to write, and where each leads. */
+    /** Returns the write-only broker names of a broker group, and the replica of each. */
     private static Map<String, Replica> furtherNames(Group group) {
         Replica first = first(group);
         Map<String, Replica> names = new LinkedHashMap<>();
@@ -229,14 +230,17 @@ public final class Routes {
         return names;
     }
 
-    /** Whether the replica can be asked: it lives and takes classic clients. Where none is known to, any may. */
+    /**
+     * Returns whether the replica is live and accepts remoting clients. If no live replica is known to accept them,
+     * every live replica qualifies.
+     */
     public static boolean takes(Group group, Replica replica) {
         return replica.connected()
                 && (replica.classic()
                         || group.replicas().stream().noneMatch(each -> each.connected() && each.classic()));
     }
 
-    /** The leader, else one that lives. */
+    /** Returns the leader if it accepts remoting clients, and otherwise another live replica. */
     public static Replica first(Group group) {
         return group.replicas().stream()
                 .filter(replica -> takes(group, replica) && group.leader().equals(Optional.of(replica.id())))

@@ -54,7 +54,7 @@ final class GroupMembership {
         sets.forEach(set -> set.ids().forEach(id -> setOfId.put(id, set)));
     }
 
-    /** @param parts one for each distinct subscription */
+    /** @param parts one member set for each distinct subscription */
     private static List<MemberSet> divide(List<MemberSet> parts) {
         if (parts.size() > SUBSCRIPTIONS_MAX) {
             return List.of(union(parts));

@@ -37,7 +37,7 @@ public final class Letters implements DeadLetterCopies {
     private final Duration retention;
     private final InstantSource clock;
 
-    /** @param retention of topics for dead letters */
+    /** @param retention the retention period of a new dead-letter queue */
     public Letters(
             TopicUse uses,
             TopicTable topics,

@@ -50,7 +50,7 @@ record MemberSubscription(Map<String, FilterSummary> filters) {
         return size <= SIZE_MAX;
     }
 
-    /** The hashes are sorted. */
+    /** Returns whether two filters may match the same tag. Their tag hashes must be sorted. */
     private static boolean overlap(FilterSummary one, FilterSummary other) {
         int i = 0;
         int j = 0;

@@ -23,22 +23,26 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The members of consumer groups, as the leader knows them. Remoting consumers share the queues of a topic by themselves, each by the list of all
- * members of its {@link MemberSet}: so all of a set must see the same one. A member is alive while a call of it waits here, or did a moment ago. All but
- * {@link #watch} and {@link #reads} runs on the thread of the timers.
+ * Tracks the members of remoting consumer groups on the leader. Each consumer computes its queues from the member list
+ * of its {@link MemberSet}, so all members of a set must see the same list. A member is alive while it has a pending
+ * watch, and for {@link #SILENCE} afterwards. Any thread may call the public methods; all other code runs on the timer
+ * thread.
  */
 public final class Members implements GroupMembers {
 
-    /** Between two calls of a member. */
+    /** How long a member stays in its group without a pending watch. */
     static final Duration SILENCE = Duration.ofSeconds(5);
 
-    /** For the members of an earlier leader to ask this one. */
+    /** How long a new leader waits for the members that the previous leader knew. */
     static final Duration SETTLING = Duration.ofSeconds(5);
 
-    /** Calls that wait; each member has one for each replica. */
+    /** The maximum number of pending watches. Each member has one per replica. */
     private static final int WAITING_MAX = 50_000;
 
-    /** Connections of members. A connection counts once more for each {@link #SLOT_CHARS} of its names. */
+    /**
+     * The maximum number of member connections. A connection counts once more for each {@link #SLOT_CHARS} characters
+     * of its names.
+     */
     static final int CONNECTIONS_MAX = 50_000;
 
     private static final int SLOT_CHARS = 512;
@@ -78,7 +82,10 @@ public final class Members implements GroupMembers {
         Timers.Handle unused = timers.schedule(0, action);
     }
 
-    /** Whether classic consumers of the group read the topic now: then they alone get its messages. Any thread. */
+    /**
+     * Returns whether remoting consumers of the group currently read the topic, which excludes the group's other
+     * consumers from it.
+     */
     public boolean reads(String group, String topic) {
         return published.membership(group).reads(topic);
     }
@@ -97,16 +104,16 @@ public final class Members implements GroupMembers {
     public void watch(
             CallContext context, WatchRequest request, Completion<WatchResult> completion, Runnable onAdmitted) {
         String group = uses.group(context, request.group());
-        // Other consumers of the group get nothing of these topics meanwhile.
+        // Checks the permission for each topic, because joining excludes the group's other consumers from it.
         request.topics().forEach(topic -> uses.find(context, TopicUse.Use.SETTLE, topic));
         soon(() -> serve(context, group, request, completion, onAdmitted));
     }
 
     /**
-     * The group goes on elsewhere: its classic consumers know their places themselves, and each hears of it once. Any
-     * thread.
+     * Notifies each remoting consumer of the group once that an operator has reset the offsets. These consumers track
+     * their own offsets.
      *
-     * @param offsets by queue
+     * @param offsets the new offsets by queue ID
      */
     public void sought(String group, String topic, Map<Integer, Long> offsets) {
         SoughtPlaces places =
@@ -138,7 +145,7 @@ public final class Members implements GroupMembers {
             return;
         }
         if (request.member().isEmpty() && !groups.containsKey(name) && timers.nanoTime() - settledNanos < 0) {
-            // A consumer that does not find itself in the list would stop reading; without one it goes on.
+            // A consumer that is missing from the list would stop reading. After an error, it keeps its queues.
             completion.reject(new BrokerError(
                     ErrorCode.HA_NOT_AVAILABLE, "the new leader does not know the members yet; try again"));
             return;
@@ -178,7 +185,7 @@ public final class Members implements GroupMembers {
         ended.forEach(Group::end);
     }
 
-    /** One call of a member, or its place between two calls. */
+    /** One connection of a member. It exists while a watch is pending, and between two watches. */
     private static final class Place {
         final String member;
         final Member details;
@@ -203,7 +210,7 @@ public final class Members implements GroupMembers {
         }
     }
 
-    /** Compared by identity. */
+    /** A watch that waits for a change of the members. Compared by identity. */
     private static final class Waiting {
         final String connection;
         /** The member whose list the call gets; empty if the caller is unknown. */
@@ -231,22 +238,22 @@ public final class Members implements GroupMembers {
     private final class Group {
 
         private final String name;
-        /** By connection. */
+        /** The member connections, by connection ID. */
         private final Map<String, Place> places = new HashMap<>();
 
         private final Set<Waiting> waiting = new HashSet<>();
 
-        /** Derived from the places. */
+        /** The membership, derived from the member connections. */
         private GroupMembership membership = GroupMembership.EMPTY;
 
-        /** By member. */
+        /** The offset resets that have not been delivered yet, by member ID. */
         private final Map<String, List<SoughtPlaces>> untold = new HashMap<>();
 
         Group(String name) {
             this.name = name;
         }
 
-        /** A member as an earlier leader knew it. */
+        /** Adds a member that the previous leader knew, until {@link #SETTLING} has passed. */
         void known(String user, Member member) {
             ByteBudget share = connectionSlots.of(user);
             String connection = EARLIER + member.id();
@@ -356,7 +363,7 @@ public final class Members implements GroupMembers {
             }
         }
 
-        /** The member has lost this connection, or says goodbye. */
+        /** Removes the connection of a cancelled watch: the member has disconnected or unregistered. */
         private void gone(Waiting call) {
             Place place = places.get(call.connection);
             if (leave(call) && place != null) {

@@ -24,12 +24,13 @@ import java.util.function.Predicate;
 
 /**
  * The leader's queue locks. An orderly remoting consumer reads a queue only while it holds its lock, and renews the
- * lock every 20 s. A new leader knows of no locks; the members of a group have not changed by that, and each asks for
- * its own queues. Each {@link MemberSet} has its own lock on a queue, because the sets read different messages. On the thread of the timers.
+ * lock every 20 s. A new leader starts without locks, which is safe as long as the members of the group are unchanged,
+ * because each member requests only its own queues. Each {@link MemberSet} has its own lock on a queue, because the
+ * sets read different messages. The state is confined to the timer thread.
  */
 public final class QueueLocks implements ConsumerLocks {
 
-    /** As official servers. */
+    /** How long a lock lasts without renewal; the same as in RocketMQ. */
     static final Duration HELD = Duration.ofSeconds(60);
 
     /** Locks of all consumer groups; each takes about 200 bytes. */
@@ -85,16 +86,19 @@ public final class QueueLocks implements ConsumerLocks {
         Timers.Handle unused = timers.schedule(0, () -> serve(share, group, request, there, completion));
     }
 
-    /** Else clients could fill the memory with locks. */
+    /**
+     * Returns whether the queue exists. Locks on other queues are not granted, because clients could fill the memory
+     * with them.
+     */
     private boolean isThere(CallContext context, String group, QueueName queue) {
         String name = queue.topic();
         Optional<TopicView> topic = uses.find(context, TopicUse.Use.SETTLE, name);
-        // Consumers lock the queue for what fails before anything has.
+        // Consumers lock the queue of their retry topic before that topic exists.
         return topic.map(found -> found.hasQueue(queue.queueId()))
                 .orElse(name.equals(ResourceNames.RETRY_PREFIX + group) && queue.queueId() == 0);
     }
 
-    /** @param there numbers of the queues in the request that exist */
+    /** @param there the indexes of the requested queues that exist */
     private void serve(
             ByteBudget share,
             String group,

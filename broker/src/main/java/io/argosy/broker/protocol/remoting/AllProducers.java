@@ -17,20 +17,21 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Producers of both kinds that can be asked about transactions here. What a classic one sent, only its group knows; all
- * others are for any official producer of the topic.
+ * The gRPC and remoting producers on this replica that can receive transaction status checks. A check for a remoting
+ * producer's message goes only to its producer group. Any other check can go to any gRPC producer of the topic.
  */
 record AllProducers(ProducerStreams official, ConnectedClients classic, Supplier<Namespaces> namespaces)
         implements ProducerStreams {
 
-    /** Before the name of a group, which stands for its producers; no id of an official client begins so. */
+    /**
+     * The prefix of the producer ID that stands for a whole remoting producer group. No gRPC client ID has this prefix.
+     */
     private static final String GROUP = "classic producers of ";
 
     /**
-     * The group whose producers may decide about a half message, as the cluster calls it; empty if no classic client
-     * has sent it.
+     * Returns the full name of the producer group of a half message; empty if no remoting client sent it.
      *
-     * @param topic by its full name
+     * @param topic the full name of the topic
      */
     static String groupOf(Namespaces namespaces, String topic, Message half) {
         String group = RemotingParts.property(half, Properties.PRODUCER_GROUP).orElse("");
@@ -44,7 +45,7 @@ record AllProducers(ProducerStreams official, ConnectedClients classic, Supplier
         return topics;
     }
 
-    /** The group of a classic producer knows what it sent; whose clients are in it is looked at when one is asked. */
+    /** Leaves out topics with remoting producers, whose user is checked when a producer of the group is selected. */
     @Override
     public Map<String, Set<String>> usersByTopic() {
         Map<String, Set<String>> users = new HashMap<>(official.usersByTopic());

@@ -10,10 +10,13 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.InflaterInputStream;
 import net.jpountz.lz4.LZ4FrameInputStream;
 
-/** Opens compressed bodies: stored ones are plain, for all kinds of clients. */
+/**
+ * Decompresses message bodies. The body of a remoting producer is stored uncompressed, so that all kinds of clients can
+ * read it.
+ */
 final class Bodies {
 
-    /** Of system flags. */
+    /** The system flag of a compressed body. */
     static final int COMPRESSED = 1;
 
     private static final int CODEC_SHIFT = 8;
@@ -21,7 +24,10 @@ final class Bodies {
     private static final int LZ4 = 1;
     private static final int ZSTD = 2;
 
-    /** What official clients may have compressed: they look at the length before that. */
+    /**
+     * The maximum decompressed size of a body that a gRPC client compressed. These clients check the size before they
+     * compress.
+     */
     static final int OPENED_BYTES_MAX = 16 << 20;
 
     private Bodies() {}
@@ -46,16 +52,16 @@ final class Bodies {
     }
 
     /**
-     * The body of a message that an official client compressed.
+     * Decompresses the gzip body of a message that a gRPC client sent.
      *
-     * @param bytesMax how much is wanted of it; there is one byte more if that is not all
-     * @return empty if it cannot be opened
+     * @param bytesMax the maximum size; the result has one more byte if the body is larger
+     * @return empty if the body is corrupt
      */
     static Optional<ByteString> gzipped(ByteString body, int bytesMax) {
         try (InputStream in = new GZIPInputStream(body.newInput())) {
             return Optional.of(UnsafeByteOperations.unsafeWrap(in.readNBytes(bytesMax + 1)));
         } catch (IOException e) {
-            return Optional.empty(); // The consumer gets it as it was sent.
+            return Optional.empty(); // The consumer gets the body as it was sent.
         }
     }
 }

@@ -34,19 +34,22 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** What {@code mqadmin} and the dashboard change: operators' calls, which need a user of the cluster and its rights. */
+/**
+ * Handles the requests of {@code mqadmin} and the dashboard that change topics, consumer groups and offsets. It calls
+ * the admin service, which checks the user's permissions.
+ */
 final class Changes {
 
-    /** The group ends a pause by itself; nobody waits for that. */
+    /** The duration of a pause that should not end by itself. */
     private static final long ENDLESS_MILLIS = Duration.ofDays(3650).toMillis();
 
-    /** As clients and tools have it if nobody says anything else. */
+    /** The default number of retries in RocketMQ's clients and tools. */
     private static final int RETRIES = 16;
 
     private final Tools tools;
     private final BooleanSupplier leads;
 
-    /** @param leads whether this replica does: tools send some requests to all of them */
+    /** @param leads whether this replica is the leader; tools send some requests to all replicas */
     Changes(Tools tools, BooleanSupplier leads) {
         this.tools = tools;
         this.leads = leads;
@@ -54,7 +57,7 @@ final class Changes {
 
     // ---- topics ----
 
-    /** Creates it, or changes the one that there is. */
+    /** Creates the topic, or alters it if it exists. */
     void topic(Request request) {
         String name = request.text("topic");
         int queues = queueCount(request);
@@ -105,8 +108,9 @@ final class Changes {
     }
 
     /**
-     * @param attributes such as {@code +message.type=FIFO}, with commas; topics of type normal take all other kinds of
-     *     messages
+     * Returns the topic type in the attributes. A normal topic accepts all kinds of messages except ordered ones.
+     *
+     * @param attributes a comma-separated list, such as {@code +message.type=FIFO}
      */
     private static TopicType type(String attributes) {
         String named = '+' + Tools.TYPE + '=';
@@ -144,7 +148,7 @@ final class Changes {
 
     // ---- consumer groups ----
 
-    /** Tools always send all settings. */
+    /** Creates or configures a consumer group. Tools always send all settings. */
     void group(Request request) {
         Json settings = request.body();
         int retries = (int) settings.number("retryMaxTimes");
@@ -184,7 +188,10 @@ final class Changes {
                 done);
     }
 
-    /** The dashboard deletes it under each name of the broker group. */
+    /**
+     * Deletes a consumer group. A missing group is not an error, because the dashboard sends this request to each
+     * broker name of the broker group.
+     */
     void deleteGroup(Request request) {
         change(
                 request,
@@ -226,7 +233,7 @@ final class Changes {
         }
     }
 
-    /** Only queues that come to an earlier message than the group's next one. */
+    /** Resets only the queues whose new offset is before the group's current offset. */
     private void seekBack(Request request, SeekGroupRequest.Builder seek) {
         seek(request, seek.clone().setDryRun(true), would -> {
             List<SoughtQueue> back = would.stream()
@@ -268,9 +275,13 @@ final class Changes {
         request.done(tools.places(topic, offsets));
     }
 
-    // ---- what all of these need ----
+    // ---- shared ----
 
-    /** @param also a code that is fine, too */
+    /**
+     * Calls the admin service, and responds with the error if the call fails.
+     *
+     * @param also a further code that counts as success
+     */
     private static <Q extends MessageLite, A> void change(
             Request request,
             MethodDescriptor<Q, A> method,

@@ -22,8 +22,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Who is connected, for {@code mqadmin} and the dashboard, and what they ask of one consumer. That is passed on to it:
- * it has a connection to each replica.
+ * Handles the requests of {@code mqadmin} and the dashboard about connected clients. A request for one consumer is
+ * forwarded to that consumer, which has a connection to each replica.
  */
 final class ClientsForTools {
 
@@ -65,7 +65,7 @@ final class ClientsForTools {
         });
     }
 
-    /** Tools have room for one filter of a topic. */
+    /** Returns the subscription to a topic as JSON. Tools can show only one filter per topic. */
     private static String subscription(String topic, List<GroupFilter> filters) {
         GroupFilter filter = filters.stream()
                 .filter(each -> each.getTopic().equals(topic))
@@ -103,9 +103,9 @@ final class ClientsForTools {
     }
 
     /**
-     * The living ones that the operator may know of.
+     * Lists the connected clients that the operator is permitted to see.
      *
-     * @param group of consumers; empty for all clients
+     * @param group a consumer group; empty for all clients
      */
     private static void list(
             Request request, String group, Predicate<ClientInfo> wanted, Consumer<List<ClientInfo>> answer) {
@@ -136,10 +136,13 @@ final class ClientsForTools {
 
     // ---- one consumer ----
 
-    /** @param group as the consumer calls it */
+    /** @param group the consumer group, under the name that the consumer uses */
     private record Member(Sessions sessions, String group) {}
 
-    /** Which queues it has, and its settings; with the right to manage its group also what its threads do. */
+    /**
+     * Responds with the queues and settings of a consumer. A thread dump also requires the permission to manage the
+     * group.
+     */
     void state(Request request) {
         boolean threads = request.flag("jstackEnable");
         if (threads) {
@@ -157,7 +160,7 @@ final class ClientsForTools {
                         ByteString.EMPTY));
     }
 
-    /** Gives a stored message to its listener once more; the progress of the group stays as it is. */
+    /** Delivers a stored message to a consumer's listener again, without changing the group's offsets. */
     void deliver(Request request) {
         checkManages(request, "redeliver messages");
         String id = request.text("msgId");
@@ -198,7 +201,7 @@ final class ClientsForTools {
         }
     }
 
-    /** By its id in the lists, or as it calls itself. */
+    /** Finds a consumer by its ID in the client list, or by its own client ID. */
     private void find(Request request, Consumer<Member> answer) {
         String group = request.text("consumerGroup");
         String id = request.text("clientId");

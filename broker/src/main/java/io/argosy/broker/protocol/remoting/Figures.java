@@ -26,8 +26,8 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Figures for {@code mqadmin} and the dashboard: of a replica, of a topic, of a consumer group. Only the leader counts
- * messages, because tools ask each name of a route and add the answers up.
+ * Handles the requests of {@code mqadmin} and the dashboard for the statistics of a replica, topic or consumer group.
+ * Only the leader counts messages, because tools query each broker name of a route and add up the responses.
  */
 final class Figures {
 
@@ -43,7 +43,7 @@ final class Figures {
     }
 
     private Rates.Count look(String name, long count) {
-        // A replica that has come to lead begins to count now.
+        // A follower reports 0, and starts to count when it becomes the leader.
         return leads.getAsBoolean()
                 ? rates.look(name, count, clock.millis())
                 : new Rates().look(name, 0, clock.millis());
@@ -51,7 +51,7 @@ final class Figures {
 
     // ---- replicas ----
 
-    /** What a replica is, as text of properties. */
+    /** Responds with the configuration of this replica in the format of a properties file. */
     void configuration(Request request) {
         describeReplica(
                 request,
@@ -93,7 +93,7 @@ final class Figures {
         Map<String, String> table = new LinkedHashMap<>();
         table.put("brokerVersionDesc", "argosy-" + state.getVersion());
         table.put("role", state.getRole());
-        // Lists hold what the user may see.
+        // The totals are kept per user, because they include only the topics and groups that the user may see.
         traffic(table, look("in " + request.user, written), "msgPutTotal", "putTps");
         traffic(
                 table,
@@ -102,7 +102,7 @@ final class Figures {
                 "getTotalTps",
                 "getTransferredTps",
                 "getTransferedTps");
-        // Tools insist on these; Argosy has no such queues and no such lock.
+        // Tools require these entries, although Argosy has no such queues and no such lock.
         for (String number : List.of(
                 "sendThreadPoolQueueSize",
                 "pullThreadPoolQueueSize",
@@ -122,7 +122,7 @@ final class Figures {
     private void traffic(Map<String, String> table, Rates.Count count, String total, String... rateNames) {
         String rate = decimal(count.perSecond());
         for (String name : rateNames) {
-            table.put(name, rate + ' ' + rate + ' ' + rate); // Tools expect those of three spans of time.
+            table.put(name, rate + ' ' + rate + ' ' + rate); // Tools expect the rates of three time spans.
         }
         ZonedDateTime midnight = clock.instant().atZone(ZoneId.systemDefault()).truncatedTo(ChronoUnit.DAYS);
         table.put(total + "YesterdayMorning", at(count, midnight.minusDays(1)));
@@ -140,7 +140,7 @@ final class Figures {
 
     // ---- topics and groups ----
 
-    /** How many messages come to a topic, or a group finishes of it. */
+    /** Responds with the rate at which a topic receives messages, or a consumer group processes them. */
     void rate(Request request) {
         String key = request.text("statsKey");
         int at = key.indexOf('@');
@@ -180,7 +180,7 @@ final class Figures {
         return "{\"avgpt\":0.0,\"sum\":" + sum + ",\"tps\":" + decimal(perSecond) + '}';
     }
 
-    /** How far a consumer group is. */
+    /** Responds with the offsets of a consumer group in each queue. */
     void progress(Request request) {
         String group = request.text("consumerGroup");
         String topic = request.textOr("topic", "");
@@ -201,7 +201,7 @@ final class Figures {
                 + ",\"pullOffset\":" + Math.min(pulled, queue.getMaxOffset()) + '}';
     }
 
-    /** @param topic empty for all of the group */
+    /** @param topic empty for all topics of the group */
     private static void queues(Request request, String group, String topic, Consumer<List<GroupQueueInfo>> answer) {
         Tools.describeGroup(
                 request,
@@ -212,7 +212,7 @@ final class Figures {
     }
 
     private Rates.Count done(String group, String topic, List<GroupQueueInfo> queues) {
-        // Names that stand for nothing must not push out the others.
+        // Unknown names share one entry, so that they cannot evict the entries of existing groups.
         return look(
                 queues.isEmpty() ? "" : "group " + group + ' ' + topic,
                 queues.stream().mapToLong(Figures::done).sum());

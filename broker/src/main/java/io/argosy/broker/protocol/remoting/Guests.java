@@ -5,21 +5,21 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Pulls of one connection for queues that are another replica's turn. That one may have sent them here because it
- * stops: its port is closed some seconds before its peers miss it, and a client that is sent back there stands still
- * until it looks for routes again. Any thread.
+ * Delays the redirection of a connection's pulls to the replica that is assigned to their queues. That replica may have
+ * redirected them here because it is stopping: its port closes some seconds before its peers notice, and a client that
+ * is sent back to it stalls until its next route refresh. Thread-safe.
  */
 final class Guests {
 
     static final long STAY_MILLIS = Duration.ofSeconds(10).toMillis();
 
-    /** By then each of them was answered once more, and has left. */
+    /** The time after which all pulls have been redirected, so that a later pull starts a new delay. */
     static final long GONE_MILLIS = Duration.ofMinutes(1).toMillis();
 
-    /** By replica: when the first of its guests was answered. */
+    /** The time of the first response to a pull for another replica, by the ID of that replica. */
     private final Map<Integer, Long> sinceMillis = new HashMap<>();
 
-    /** Whether a pull that is the turn of that replica is told to come here again. */
+    /** Returns whether a pull that is assigned to the given replica should keep coming to this one. */
     synchronized boolean stay(int replica, long nowMillis) {
         long firstMillis = sinceMillis.merge(
                 replica, nowMillis, (first, now) -> now >= first && now - first < GONE_MILLIS ? first : now);

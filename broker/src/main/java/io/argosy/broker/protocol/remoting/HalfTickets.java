@@ -33,13 +33,13 @@ public final class HalfTickets {
 
     private static final Logger log = LoggerFactory.getLogger(HalfTickets.class);
 
-    /** Between two looks, as a multiple of the time that the last one took. */
+    /** The pause between two scans, as a multiple of the duration of the last scan. */
     private static final int PAUSES = 20;
 
     private static final long PAUSE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
     private static final long PAUSE_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
 
-    /** The row budget of one look. The next look continues where this one stopped. */
+    /** The row budget of one scan. The next scan continues where this one stopped. */
     public static final int ROWS_MAX = 10_000;
 
     private static final WaitingMessages.Due FIRST = new WaitingMessages.Due(0, 0);

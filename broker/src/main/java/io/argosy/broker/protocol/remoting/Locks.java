@@ -9,10 +9,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Queues that a classic consumer reads alone, because their messages must be worked on in order. */
+/** Handles the requests with which an orderly remoting consumer locks and unlocks its queues. */
 final class Locks {
 
-    /** The client's own. */
+    /** The same timeout as the client's. */
     private static final Duration PATIENCE = Duration.ofSeconds(1);
 
     private Locks() {}

@@ -8,11 +8,11 @@ import java.util.function.Consumer;
 public interface MessageFinder {
 
     /**
-     * What is looked for.
+     * A search by message ID or by key.
      *
-     * @param topic by its full name
-     * @param id of one message; empty to look for the key
-     * @param key that messages have
+     * @param topic the full name of the topic
+     * @param id a message ID; empty to search for the key
+     * @param key a message key
      */
     record Query(String topic, String id, String key, long fromMillis, long toMillis, int max) {}
 
@@ -27,17 +27,17 @@ public interface MessageFinder {
     }
 
     /**
-     * Returns at once; one of the two is called, on any thread.
+     * Starts a search without blocking. One of the two callbacks is called, on any thread.
      *
-     * @param answer gets them, with their queues, offsets and times
-     * @param failed hears why nothing can be said
+     * @param answer receives the messages, with their queue IDs, offsets and store times
+     * @param failed receives the reason why the search failed
      */
     void find(Query query, Consumer<List<Message>> answer, Consumer<String> failed);
 
     /**
-     * The same for the message of one place.
+     * Looks up the message at an offset, with the same callbacks as {@link #find}.
      *
-     * @param topic by its full name
+     * @param topic the full name of the topic
      */
     void at(String topic, int queueId, long offset, Consumer<List<Message>> answer, Consumer<String> failed);
 }

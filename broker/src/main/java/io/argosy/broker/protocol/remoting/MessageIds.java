@@ -3,8 +3,8 @@ package io.argosy.broker.protocol.remoting;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Ids that classic clients give their messages: address (4 or 16 bytes), process (2), class loader (4), milliseconds
- * since the month began where the client is (4), a counter (2); all in hex.
+ * Decodes the IDs that remoting clients give their messages. An ID is the hex form of: address (4 or 16 bytes), process
+ * (2), class loader (4), milliseconds since the start of the month in the client's time zone (4), counter (2).
  */
 final class MessageIds {
 
@@ -13,17 +13,17 @@ final class MessageIds {
     private static final int TIME_CHARS = 8;
     private static final int COUNTER_CHARS = 4;
 
-    /** A client sends no longer, and the first question to its group comes after 6 s. */
+    /** A client does not retry a send for longer, and the first transaction status check comes after 6 s. */
     private static final long YOUNG_MILLIS = TimeUnit.SECONDS.toMillis(5);
 
-    /** Everywhere midnight is a multiple of it. */
+    /** The offset of every time zone is a multiple of this duration. */
     private static final long ZONES_MILLIS = TimeUnit.MINUTES.toMillis(15);
 
     private MessageIds() {}
 
     /**
-     * Whether the id was made at most 5 s before that time. A client makes it when it sends a message for the first
-     * time, and keeps it with each further attempt.
+     * Returns whether the ID was created at most 5 s before the given time. A client creates the ID for the first
+     * attempt to send a message, and keeps it for retries.
      */
     static boolean isYoung(String id, long atMillis) {
         if (id.length() != OF_IPV4 && id.length() != OF_IPV6) {

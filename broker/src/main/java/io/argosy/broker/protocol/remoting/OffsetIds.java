@@ -42,7 +42,7 @@ final class OffsetIds {
     private static final int TOPIC_SHIFT = QUEUE_BITS + OFFSET_BITS;
     private static final long WITH_TOPIC = 1L << 62;
 
-    /** The two halves of an ID. */
+    /** An offset ID: the store host and the position. */
     record Id(HostAddress host, long position) {
 
         /** Empty unless the text has the form of an offset ID. IDs that producers generate may have it, too. */
@@ -132,7 +132,7 @@ final class OffsetIds {
         return topics.areEnabled() ? position(topicNumber, place) : place.encode();
     }
 
-    /** The same for a ticket, which such a replica expects without a mark. */
+    /** Returns the position for a ticket. Older replicas expect the ticket without the marker bits. */
     long issuedPosition(long ticket) {
         return topics.areEnabled() ? EndTransactionHandler.pendingPosition(ticket) : ticket;
     }
@@ -157,7 +157,7 @@ final class OffsetIds {
     }
 
     /**
-     * Where the position leads; empty if it cannot lead to a message that is stored here.
+     * Returns the location that a position identifies; empty if it cannot identify a message in this broker group.
      *
      * @param named the topic for a position that has none; empty if the request names no topic
      */
@@ -183,7 +183,10 @@ final class OffsetIds {
                                 position & ((1L << OFFSET_BITS) - 1))));
     }
 
-    /** The same for an ID. Only its host distinguishes one without a topic from an ID that a producer generated. */
+    /**
+     * Returns the location that an offset ID identifies. Only the host distinguishes an offset ID without a topic from
+     * an ID that a producer generated.
+     */
     Optional<Location> locate(Request request, Id id, String named) {
         boolean isOurs = isComplete(id.position)
                 || id.host.equals(HostAddress.NONE)

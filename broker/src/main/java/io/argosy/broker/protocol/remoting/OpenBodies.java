@@ -9,12 +9,12 @@ import io.argosy.server.remoting.Request;
 import java.util.Optional;
 
 /**
- * Opens the messages of one answer that official clients compressed: classic ones cannot. A small one may become large,
- * so that there is an end to it. What was opened counts as memory for answers until the client has read it.
+ * Decompresses the messages of one response that gRPC clients compressed, because remoting clients cannot. The total
+ * size is limited, and counts as response memory until the client has read the response.
  */
 final class OpenBodies {
 
-    /** Of one answer; the first message may have more alone. */
+    /** The maximum decompressed size of one response. A single message may exceed it. */
     private static final int BYTES_MAX = ClientPort.BODY_BYTES_MAX;
 
     private final Request request;
@@ -26,7 +26,7 @@ final class OpenBodies {
         this.answers = request.connection.answerMemory();
     }
 
-    /** For a message that is no answer. */
+    /** Decompresses a message that is not part of a response. */
     static Message alone(Message message) {
         return message.getSystemProperties().getBodyEncoding() == Encoding.GZIP
                 ? Bodies.gzipped(message.getBody(), Bodies.OPENED_BYTES_MAX)
@@ -36,7 +36,7 @@ final class OpenBodies {
                 : message;
     }
 
-    /** @return empty if there is no room for it in this answer, or now */
+    /** Returns the decompressed message; empty if it does not fit in this response or the response memory is full. */
     Optional<Message> open(Message message) {
         if (message.getSystemProperties().getBodyEncoding() != Encoding.GZIP) {
             return Optional.of(message);
@@ -47,7 +47,7 @@ final class OpenBodies {
         }
         Optional<ByteString> body = Bodies.gzipped(message.getBody(), left);
         if (body.isEmpty() || body.get().size() > Bodies.OPENED_BYTES_MAX) {
-            return Optional.of(message); // The consumer gets it as it was sent.
+            return Optional.of(message); // The consumer gets the body as it was sent.
         }
         int size = body.get().size();
         if (size > left) {

@@ -37,7 +37,7 @@ import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Messages that classic consumers pull, and their offsets. */
+/** Handles the pulls, offset commits and offset queries of remoting consumers. */
 final class Pulling {
 
     private static final Logger log = LoggerFactory.getLogger(Pulling.class);
@@ -47,18 +47,18 @@ final class Pulling {
     /** The C++ client waits for 5 s, and then starts at the end of the queue, so the failure must reach it earlier. */
     private static final Duration OFFSET_QUERY_TIMEOUT = Duration.ofSeconds(4);
 
-    /** Clients ask for 15 s. */
+    /** The longest time that a pull may wait for messages. Clients ask for 15 s. */
     private static final long WAIT_MILLIS_MAX = TimeUnit.MINUTES.toMillis(10);
 
-    // Of the system flag of a pull.
+    // The bits in the system flag of a pull.
     private static final int COMMITS = 1;
     private static final int MAY_WAIT = 2;
     private static final int HAS_SUBSCRIPTION = 4;
 
-    /** For a topic that its first message will create; its consumers ask again at once after that. */
+    /** The delay of the empty response for a topic that does not exist yet. Consumers pull again immediately. */
     private static final long ABSENT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The same for what failed, which has to wait for longer than that anyway. */
+    /** The delay for a retry topic that does not exist yet. A retried message is delayed for longer anyway. */
     private static final long NO_RETRIES_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** Keeps a consumer from polling in a tight loop while no replica knows its filter. */
@@ -66,7 +66,7 @@ final class Pulling {
 
     private static final String SQL = "SQL92";
 
-    /** The group in whose name a message is looked at if the request has none; it commits nothing. */
+    /** The consumer group for a lookup whose request names none. It commits no offsets. */
     static final String TOOLS = "TOOLS_CONSUMER";
 
     private final int self;
@@ -150,7 +150,7 @@ final class Pulling {
                         .isEmpty();
     }
 
-    /** As the client said in its last heartbeat, or says now. */
+    /** Returns the filter in the pull request, or else the one in the client's last heartbeat. */
     private MessageSelector filter(Request request, int flag, String group, String topic) {
         String type = request.textOr("expressionType", "TAG");
         if ((flag & HAS_SUBSCRIPTION) != 0) {
@@ -159,7 +159,7 @@ final class Pulling {
         Optional<SubscriptionVersions> outdated = Sessions.of(request)
                 .versions(group)
                 .filter(versions -> versions.isOutdated(topic, request.numberOr("subVersion", 0)));
-        // Another member may want other tags, and what it does not want would be passed over here.
+        // Another member's tag filter is not used, because it could skip messages that this consumer wants.
         Optional<MessageSelector> known = type.equals(SQL)
                 ? Sessions.of(request).filter(request, group, topic)
                 : Sessions.of(request).wanted(group, topic);
@@ -172,7 +172,7 @@ final class Pulling {
             throw new Result.Refused(
                     Result.SUBSCRIPTION_OUTDATED, "this server has not yet received the consumer's latest SQL filter");
         }
-        // Clients look at tags again by themselves.
+        // Without a current filter, all messages are returned: clients apply tag filters themselves.
         return known.filter(current -> outdated.isEmpty()).orElse(MessageSelector.ALL);
     }
 
@@ -260,7 +260,10 @@ final class Pulling {
         request.answer(code, code == Result.DONE ? "" : "no message", fields, messages);
     }
 
-    /** The replica to ask next: each has its queues, so that the death of one stops only some of them. */
+    /**
+     * Returns the replica that the consumer should pull from next. Queues are spread over the replicas, so that the
+     * failure of one pauses only some queues.
+     */
     private int turn(Request request, int queueId) {
         ClassicConnection connection = request.connection;
         boolean here = !connection.isLeaving() && !needsHeartbeat(request);
@@ -280,7 +283,7 @@ final class Pulling {
 
     // ---- offsets ----
 
-    /** Where the group goes on: the answer is an offset, or the certainty that there is none. */
+    /** Responds with the group's committed offset, or with {@link Result#NOT_FOUND} if it certainly has none. */
     void committed(Request request) {
         pendingCommits.afterCommit(request, () -> readCommitted(request));
     }
@@ -298,8 +301,8 @@ final class Pulling {
     }
 
     /**
-     * A new group reads all if the queue still has its first message: its consumer may have started together with the
-     * producer.
+     * Responds for a group without an offset. It starts at 0 if the queue still has its first message, because the
+     * consumer may have started together with the producer.
      */
     private void first(Request request, String topic, int queueId, boolean neverZero) {
         query(request, topic, queueId, Position.BEGINNING, 0, first -> {
@@ -311,7 +314,11 @@ final class Pulling {
         });
     }
 
-    /** @param answer gets the offset, or -1 if there is none; any problem is a failure of the request */
+    /**
+     * Looks up the committed offset. Any error fails the request.
+     *
+     * @param answer receives the offset, or -1 if there is none
+     */
     private void offset(Request request, String group, String topic, int queueId, LongConsumer answer) {
         Consumer<BrokerError> onError = error -> {
             switch (error.code()) {

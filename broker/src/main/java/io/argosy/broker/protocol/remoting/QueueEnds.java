@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.remoting;
 
-/** Where the queues of topics begin and end, as this server knows it now. Any thread. */
+/** Provides the minimum and maximum offsets of queues, as this replica currently knows them. Thread-safe. */
 public interface QueueEnds {
 
     /** @param max the offset of the next message */

@@ -7,21 +7,23 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * How fast counts grow. Brokers know only how many messages there were since the beginning; tools want rates and sums,
- * and the dashboard asks once a minute. So each question is a look, and what it is told is the growth since earlier
- * ones: none at the first. Any thread.
+ * Computes rates and sums from message totals. Brokers keep only totals, but tools want rates, and the dashboard asks
+ * once a minute. Each query therefore records a sample and gets the growth since earlier samples; the first query gets
+ * 0. Thread-safe.
  */
 final class Rates {
 
-    /** Of topics, and of groups in topics; those that no tool has asked for for the longest time are forgotten. */
+    /**
+     * The maximum number of counters, for topics and for groups in topics. The least recently queried one is evicted.
+     */
     static final int COUNTS_MAX = 5000;
 
     private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
 
-    /** Back to the beginning of yesterday. */
+    /** The number of hourly samples, enough to reach back to the start of yesterday. */
     private static final int HOURS_MAX = 50;
 
-    /** Tools ask several times in a row. */
+    /** The minimum interval over which a rate is computed, because tools query several times in a row. */
     private static final long APART_MILLIS = Duration.ofSeconds(10).toMillis();
 
     private record Look(long millis, long count) {}
@@ -29,7 +31,7 @@ final class Rates {
     /** Guarded by itself. */
     private final Map<String, Count> counts = new LinkedHashMap<>(16, 0.75f, true);
 
-    /** Notes what the count of that name is now. */
+    /** Records the current value of the named counter, and returns its history. */
     Count look(String name, long count, long nowMillis) {
         Look now = new Look(nowMillis, count);
         synchronized (counts) {
@@ -45,15 +47,15 @@ final class Rates {
         }
     }
 
-    /** One count over time. */
+    /** The history of one counter. */
     static final class Count {
 
-        /** The first look of each hour. */
+        /** The first sample of each hour. */
         private final Deque<Look> hours = new ArrayDeque<>();
 
         private Look newest;
 
-        /** The rate is that since the first of these; the second one takes its place when it is old enough. */
+        /** The sample from which the rate is computed. {@code next} replaces it when that sample is old enough. */
         private Look before;
 
         private Look next;
@@ -65,7 +67,9 @@ final class Rates {
             next = first;
         }
 
-        /** @return false if it has gone back: a topic was deleted, or a group was moved */
+        /**
+         * Adds a sample. Returns false if the counter has decreased, because a topic was deleted or offsets were reset.
+         */
         private synchronized boolean goesOnTo(Look now) {
             if (now.count < newest.count) {
                 return false;
@@ -89,7 +93,7 @@ final class Rates {
             return millis <= 0 ? 0 : (newest.count - before.count) * 1000.0 / millis;
         }
 
-        /** What it was at that time, or at the first look after it that is remembered. */
+        /** Returns the value of the first retained sample at or after the given time. */
         synchronized long at(long millis) {
             return hours.stream()
                     .filter(look -> look.millis >= millis)

@@ -58,7 +58,7 @@ final class Replies {
             ApiCall.rejectLocally(request, rejection.get());
             return;
         }
-        // With them the client that asked could send this frame again, in the name of the other one.
+        // With these fields, the requesting client could replay this frame as the replying user.
         fields.keySet().removeAll(CREDENTIALS);
         fields.put("bornHost", request.connection.client().address());
         fields.put("storeHost", "0.0.0.0:0");

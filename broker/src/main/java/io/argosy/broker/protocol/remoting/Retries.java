@@ -25,17 +25,17 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Messages that a classic consumer could not work on. It goes on behind them, so a copy comes again later, in the retry
- * topic of its group; after the last attempt it goes to the dead letters.
+ * Handles messages that a remoting consumer failed to process. The consumer commits past such a message, so a delayed
+ * copy is stored in the retry topic of its group. After the last attempt, the copy goes to the dead-letter queue.
  */
 final class Retries {
 
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
-    /** As clients have it, if they say nothing else. */
+    /** The default number of retries in RocketMQ's clients. */
     private static final int RETRIES = 16;
 
-    /** The first retry waits as long as this level says. */
+    /** The delay level of the first retry. */
     private static final int FIRST_LEVEL = 3;
 
     private final OffsetIds ids;
@@ -68,7 +68,10 @@ final class Retries {
         return new Result.Refused(Result.ERROR, "the message is no longer stored, or is not in that topic");
     }
 
-    /** A position without a topic finds another message if the listener has changed the topic. */
+    /**
+     * Returns whether the message is the one that the client returned. A position without a topic finds another message
+     * if the listener has changed the topic.
+     */
     private static boolean isMeant(Request request, long position, Place place, Message read) {
         String id = request.textOr("originMsgId", "");
         return read.getSystemProperties().getQueueOffset() == place.offset()
@@ -200,11 +203,15 @@ final class Retries {
                 .build();
     }
 
-    /** @param topic that the server read the message from, or that the client sent it to */
+    /**
+     * Stores a copy of the message in the group's dead-letter queue.
+     *
+     * @param topic the topic that the server read the message from, or that the client sent it to
+     */
     private void bury(Request request, String group, String topic, Message message, int attempts, String reason) {
         ClassicPart part = RemotingParts.of(message);
         String origin = RemotingParts.property(message, Properties.RETRY_TOPIC).orElse(topic);
-        // The client reads the response to a copy that it sent as that to a message.
+        // A client that sent the copy itself parses the response like the response to a send.
         String offsetId = ids.ofPending(request, 0).text();
         Map<String, String> fields = Map.of("msgId", offsetId, "queueId", "0", "queueOffset", "0");
         QueueName source = new QueueName(topic, part.getOriginQueueId());
@@ -218,10 +225,10 @@ final class Retries {
     }
 
     /**
-     * What an operator set for a consumer group.
+     * The retry settings that an operator configured for a consumer group.
      *
-     * @param retries empty if each client decides
-     * @param delays empty for those of the protocol
+     * @param retries the maximum number of retries; empty if each client decides
+     * @param delays the delays in milliseconds; empty for the delay levels of the protocol
      */
     record GroupRules(Optional<Integer> retries, List<Long> delays) {
 

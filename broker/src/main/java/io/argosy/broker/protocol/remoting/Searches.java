@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** Messages that are looked up: by key, by either of their ids, or by their place. */
+/** Handles message lookups by key, by message ID and by offset ID. */
 final class Searches {
 
     private static final int MESSAGES_MAX = 64;
@@ -30,7 +30,7 @@ final class Searches {
     private final RequestAudit audit;
     private final InstantSource clock;
 
-    /** @param leads whether this replica does: clients ask all of them, and put the answers together */
+    /** @param leads whether this replica is the leader; clients query all replicas and merge the responses */
     Searches(MessageFinder finder, OffsetIds ids, BooleanSupplier leads, ClassicKeys keys, InstantSource clock) {
         this.finder = finder;
         this.ids = ids;
@@ -67,7 +67,9 @@ final class Searches {
         });
     }
 
-    /** Where an offset ID leads; empty if the text is none, or cannot lead to a message that is stored here. */
+    /**
+     * Returns the location that an offset ID identifies; empty if the text is not an offset ID of this broker group.
+     */
     Optional<OffsetIds.Location> locate(Request request, String offsetId) {
         return OffsetIds.Id.parse(offsetId).flatMap(id -> ids.locate(request, id, request.textOr("topic", "")));
     }
@@ -77,7 +79,7 @@ final class Searches {
         return StoredForm.read(OpenBodies.alone(message), topic, ids.of(request, topic, message));
     }
 
-    /** By the position in an offset ID. Clients before 5.x name no topic. */
+    /** Responds with the message at the position of an offset ID. Clients before 5.x name no topic. */
     void byPlace(Request request) {
         String named = request.textOr("topic", "");
         ids.locate(request, request.number("offset"), named)
@@ -125,7 +127,7 @@ final class Searches {
                         request::fail);
     }
 
-    /** @param answer gets one message or none, on any thread */
+    /** @param answer receives one message or none, on any thread */
     void at(Request request, String topic, Place place, Consumer<List<Message>> answer) {
         finderOf(request)
                 .at(
@@ -153,7 +155,7 @@ final class Searches {
         OpenBodies bodies = new OpenBodies(request);
         long bytes = 0;
         for (Message found : messages) {
-            Message message = bodies.open(found).orElse(found); // It is found all the same.
+            Message message = bodies.open(found).orElse(found); // A body that does not fit is returned compressed.
             ClassicPart own = RemotingParts.of(message);
             Map<String, String> properties = StoredForm.properties(message, own, Routes.CLUSTER);
             if (asked.isPresent()) {

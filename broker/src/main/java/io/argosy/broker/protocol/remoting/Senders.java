@@ -5,9 +5,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Numbers under which frames go to the leader, which takes the same message id under the same number for a repetition.
- * A message that an application sends twice has one id, and must be stored twice: so no two frames with the same id get
- * the same number. Others do, because only then can they share an entry of the log. Thread-safe.
+ * Assigns the sender IDs of frames. The leader treats the same message ID with the same sender ID as a duplicate. A
+ * message that an application sends twice keeps its ID but must be stored twice, so two frames with the same message ID
+ * never get the same sender ID. Other frames share a sender ID, because only then can they share a log entry.
+ * Thread-safe.
  */
 final class Senders {
 
@@ -16,21 +17,23 @@ final class Senders {
     private long newest;
     private long shared;
 
-    /** Hashes of the ids that went under the shared number. Two ids with one hash only cost a new number. */
+    /**
+     * The hashes of the message IDs that were sent with the shared sender ID. A collision only causes a new sender ID.
+     */
     private Set<Integer> ids = new HashSet<>();
 
-    /** @param first random, so that other processes have other numbers */
+    /** @param first a random start, so that other processes use other sender IDs */
     Senders(long first) {
         newest = first;
         shared = first;
     }
 
-    /** One that nothing else has. */
+    /** Returns a sender ID that has not been used before. */
     synchronized long fresh() {
         return ++newest;
     }
 
-    /** Returns the number for a frame with these message IDs. */
+    /** Returns the sender ID for a frame with these message IDs. */
     synchronized long of(List<String> messageIds) {
         if (ids.size() >= IDS_MAX || messageIds.stream().anyMatch(id -> ids.contains(id.hashCode()))) {
             shared = fresh();

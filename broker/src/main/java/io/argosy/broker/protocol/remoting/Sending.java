@@ -22,12 +22,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** Messages that classic producers send. */
+/** Handles the single and batch sends of remoting producers. */
 final class Sending {
 
     private static final Duration PATIENCE = Duration.ofSeconds(3);
 
-    /** Above the hash of a producer group and a topic; no other sender has these bits. */
+    /**
+     * The upper bits of the sender ID of a half message. The lower bits are a hash of the producer group and the topic.
+     */
     private static final long HALVES = 0x7fff_ffffL << 32;
 
     private final RouteSource routes;
@@ -119,8 +121,9 @@ final class Sending {
     }
 
     /**
-     * The same for each attempt to send a half message: two of them would both be committed when producers are asked.
-     * What the application sends once more has a property by which it differs.
+     * Returns the same sender ID for each attempt to send a half message, because status checks would commit both of
+     * two copies. A message that the application deliberately sends again is recognized by a property, and is not
+     * deduplicated.
      */
     private long senderOfHalf(String group, StoredForm.Sent half, List<String> ids) {
         return MessageIds.isYoung(half.properties().getOrDefault(Properties.ID, ""), half.bornMillis())
@@ -151,7 +154,7 @@ final class Sending {
         fields.put("queueId", Integer.toString(queueId));
         fields.put("queueOffset", Long.toString(first.offset()));
         first.transactionId().flatMap(Transactions::halfMessage).ifPresent(half -> {
-            // Both come back when the transaction ends.
+            // The client returns both values when it ends the transaction.
             fields.put("msgId", ids.ofPending(request, half.ticket()).text());
             fields.put("queueOffset", Long.toString(half.topicId()));
         });

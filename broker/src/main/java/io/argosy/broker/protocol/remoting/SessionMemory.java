@@ -16,7 +16,7 @@ import java.util.Optional;
  */
 final class SessionMemory {
 
-    /** A session with its two calls. */
+    /** The memory of a session with its two pending calls. */
     private static final int GROUP_BYTES = 4 << 10;
 
     /** The objects of one subscription. */

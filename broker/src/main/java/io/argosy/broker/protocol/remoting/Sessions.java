@@ -55,8 +55,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who is at the other end of a connection. A classic client is one official client for each of its groups, with a
- * Telemetry call and heartbeats of its own: so operators see it, and its rights are checked, as for all others.
+ * The producer and consumer groups that the client of one connection has registered with heartbeats. Each group is a
+ * separate session with its own client ID and Telemetry stream, so that operators see it and its permissions are
+ * checked as for a gRPC client.
  */
 final class Sessions implements ClientState {
 
@@ -64,20 +65,20 @@ final class Sessions implements ClientState {
 
     private static final Duration PATIENCE = Duration.ofSeconds(3);
 
-    /** How long the leader may keep a question for the members of a group. */
+    /** How long the leader may hold a watch for the members of a group. */
     private static final Duration WATCH = Duration.ofSeconds(20);
 
     private static final long AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final int NAME_CHARS_MAX = 1000;
 
-    /** Of one connection. */
+    /** The maximum number of groups on one connection. */
     static final int GROUPS_MAX = 256;
 
-    /** The client then asks for them, and shares the queues again. */
+    /** The request code that makes the client fetch the members and rebalance. */
     private static final int MEMBERS_CHANGED = 40;
 
-    /** The client goes to other places in the queues of a topic. */
+    /** The request code that resets the client's offsets in the queues of a topic. */
     private static final int MOVE = 220;
 
     /** A Java client releases its queues 10 s after an offset reset, and takes them again in its next rebalance. */
@@ -93,10 +94,10 @@ final class Sessions implements ClientState {
     private final Tools tools;
     private final InstantSource clock;
 
-    /** As the client calls itself; it says so with its first heartbeat, which may come after its first messages. */
+    /** The client's own ID. It arrives with the first heartbeat, which may come after the first messages. */
     private volatile Optional<String> name = Optional.empty();
 
-    /** The same, with the user whose key signed its last heartbeat. */
+    /** The client's own ID together with the user whose key signed its last heartbeat. */
     private volatile Optional<ClientName> whole = Optional.empty();
 
     /** By client id; guarded by this. */
@@ -165,12 +166,12 @@ final class Sessions implements ClientState {
         return header(name) + '@' + header(group);
     }
 
-    /** Producers and consumers may have groups of one name. */
+    /** Returns the session key of a producer group, which may have the same name as a consumer group. */
     static String producer(String group) {
         return PRODUCER + group;
     }
 
-    /** Headers of calls are ASCII. */
+    /** Escapes the text for a gRPC header, which must be ASCII. */
     private static String header(String text) {
         StringBuilder out = new StringBuilder(text.length());
         text.chars().forEach(c -> {
@@ -199,7 +200,7 @@ final class Sessions implements ClientState {
         consumers.forEach((group, consumer) -> settings.put(group, consuming(group, consumer)));
         checkRoom(told, settings);
         if (!request.user.equals(user())) {
-            endSessions(); // They call in the name of the user that began them.
+            endSessions(); // Sessions make their calls as the user that opened them.
         }
         memory.reserve(
                 connection.client().shareOf(connection.client().limits().sessions(), request.user), told, settings);
@@ -216,7 +217,7 @@ final class Sessions implements ClientState {
                 return;
             }
             if (problems.size() < settings.size()) {
-                request.done(Map.of()); // A group that is refused hears why when it pulls: the others go on.
+                request.done(Map.of()); // A rejected group gets its error when it pulls. The other groups keep working.
             } else {
                 request.answer(problems.element().code, problems.element().why());
             }
@@ -231,7 +232,7 @@ final class Sessions implements ClientState {
             session.addedQueues.heartbeat(
                     session.mode, new HashSet<>(Session.topics(says.getSubscription())), queueCounts(request));
             session.say(request, says, heard);
-            // Only now, so that no pull finds the new version together with the old filter.
+            // This is set last, so that no pull sees the new version together with the old filter.
             session.versions = new SubscriptionVersions(consumer.objects("subscriptionDataSet"));
         });
         if (settings.isEmpty()) {
@@ -239,7 +240,11 @@ final class Sessions implements ClientState {
         }
     }
 
-    /** @throws Result.Refused if there is none, or one that is too long to be kept */
+    /**
+     * Returns the client ID in the body.
+     *
+     * @throws Result.Refused if the ID is missing or too long
+     */
     static String clientName(Json body, String field) {
         return body.text(field)
                 .filter(text -> !text.isBlank() && text.length() <= NAME_CHARS_MAX)
@@ -247,7 +252,10 @@ final class Sessions implements ClientState {
                         Result.ILLEGAL, "the body has no " + field + " of 1 to " + NAME_CHARS_MAX + " characters"));
     }
 
-    /** All of it is kept for as long as the connection lasts. */
+    /**
+     * Rejects a heartbeat with too many groups or subscriptions, because they stay in memory until the connection
+     * closes.
+     */
     private synchronized void checkRoom(String told, Map<String, Settings> settings) {
         Set<String> ids = new HashSet<>(sessions.keySet());
         long bytes = 0;
@@ -279,7 +287,7 @@ final class Sessions implements ClientState {
         Subscription.Builder subscription = Subscription.newBuilder().setGroup(Request.resource(group));
         for (Json entry : consumer.objects("subscriptionDataSet")) {
             String topic = entry.text("topic").orElse("");
-            // What failed comes back to its group there; the right to that is the group's.
+            // The retry topic is left out: the permission for the consumer group covers it.
             if (!StoredForm.isRetry(topic)) {
                 subscription.addSubscriptions(SubscriptionEntry.newBuilder()
                         .setTopic(Request.resource(topic))
@@ -328,7 +336,7 @@ final class Sessions implements ClientState {
                 .filter(problem -> problem.code == Result.NO_RIGHT);
     }
 
-    /** The client closes one of its groups. */
+    /** Ends the session of a group that the client has shut down. */
     void unregister(Request request) {
         String told = request.text("clientID");
         Optional<String> consumer = request.find("consumerGroup").filter(group -> !group.isEmpty());
@@ -340,7 +348,7 @@ final class Sessions implements ClientState {
         }
         memory.release(clientId(told, group));
         left.ifPresent(Session::producesNoLonger);
-        left.ifPresent(session -> request.whenWritten(session::end)); // Also if the call fails.
+        left.ifPresent(session -> request.whenWritten(session::end)); // The session also ends if the call fails.
         request.call(
                 MessagingServiceGrpc.getNotifyClientTerminationMethod(),
                 request.clientId(group),
@@ -354,10 +362,10 @@ final class Sessions implements ClientState {
                 });
     }
 
-    /** There is no answer that could fail. */
+    /** Ignores the failure of a request that has no response. */
     private static void nothing(String why) {}
 
-    /** Hears that a member has joined when all have heard it already. */
+    /** Ignores the result of joining, after the heartbeat has been answered. */
     private static void nobody(Optional<Result.Refused> problem) {}
 
     private synchronized Session session(String told, String group) {
@@ -390,12 +398,12 @@ final class Sessions implements ClientState {
         return whole.map(ClientName::user).orElse("");
     }
 
-    /** The group, as the client calls it, for which it is the official client of that id. */
+    /** Returns the group, under the client's name for it, whose session has this client ID. */
     synchronized Optional<String> groupOf(String clientId) {
         return Optional.ofNullable(sessions.get(clientId)).map(session -> session.group);
     }
 
-    /** What an operator set for the consumer group. */
+    /** Returns the retry settings that an operator configured for the consumer group. */
     synchronized Optional<Retries.GroupRules> rules(String group) {
         return Optional.ofNullable(sessions.get(clientId(group))).map(session -> session.rules);
     }
@@ -405,7 +413,7 @@ final class Sessions implements ClientState {
         return Optional.ofNullable(sessions.get(clientId(group))).map(session -> session.versions);
     }
 
-    /** What the client reads of the topic for the group. */
+    /** Returns the filter with which the client subscribes to the topic in the group. */
     synchronized Optional<MessageSelector> wanted(String group, String topic) {
         return Optional.ofNullable(sessions.get(clientId(group)))
                 .flatMap(session -> session.said)
@@ -432,13 +440,13 @@ final class Sessions implements ClientState {
                 members -> request.done("{\"consumerIdList\":" + Json.array(members) + '}'));
     }
 
-    /** Passes on the client IDs of those members, or rejects the request. */
+    /** Looks up the member IDs of the group and passes them to the action, or rejects the request. */
     static void members(Request request, String group, Consumer<List<String>> action) {
         WatchRequest lookup = WatchRequest.lookup(group, List.of(), "");
         new ApiCall(request, group, PATIENCE).invoke(BrokerApi::watch, lookup, found -> action.accept(found.members()));
     }
 
-    /** One group of the client. */
+    /** The session of one producer or consumer group. */
     private final class Session implements FrameCall.Answers {
 
         private final String member;
@@ -471,7 +479,7 @@ final class Sessions implements ClientState {
             this.group = group;
         }
 
-        /** @param full name of the producer group */
+        /** @param full the full name of the producer group */
         void produces(String full) {
             produced = Optional.of(full);
             clients.addProducer(full, Sessions.this);
@@ -482,7 +490,7 @@ final class Sessions implements ClientState {
         }
 
         void say(Request heartbeat, Settings settings, Consumer<Optional<Result.Refused>> heard) {
-            Request request = heartbeat.apart(Sessions::nothing); // The session keeps it.
+            Request request = heartbeat.apart(Sessions::nothing); // The session keeps this request in memory.
             Optional<FrameCall> open;
             boolean known;
             synchronized (this) {
@@ -513,11 +521,11 @@ final class Sessions implements ClientState {
         }
 
         /**
-         * The watch that waits now has the old subscription: the leader says whether the client has the right to the
-         * new one.
+         * Asks the leader whether the client is permitted to use a changed subscription. The pending watch still has
+         * the old one.
          */
         private void change(Request heartbeat, Subscription subscription, Consumer<Optional<Result.Refused>> heard) {
-            // Whatever else keeps the leader from answering has no part in the heartbeat.
+            // Other failures of this call do not fail the heartbeat.
             Request request = heartbeat.apart(why -> heard.accept(Optional.empty()));
             WatchRequest lookup = WatchRequest.lookup(group, topics(subscription), place);
             new ApiCall(request, group, PATIENCE, error -> heard.accept(denial(error)))
@@ -527,7 +535,10 @@ final class Sessions implements ClientState {
                     });
         }
 
-        /** The leader has said so: other connections of the group may go by it. */
+        /**
+         * Records a subscription that the leader has authorized, so that other connections of the group can use its
+         * filters.
+         */
         private synchronized void mayWant(Request request, Subscription subscription) {
             Optional<Subscription> current = said.map(Settings::getSubscription);
             if (!ended && current.equals(Optional.of(subscription))) {
@@ -550,7 +561,10 @@ final class Sessions implements ClientState {
                     .toList();
         }
 
-        /** Only then all members see the same list, and a consumer that misses itself reads nothing. */
+        /**
+         * Joins the group before the heartbeat is answered. Only then do all members see the same list; a consumer that
+         * is missing from its list reads nothing.
+         */
         private void join(Request request, Optional<Result.Refused> problem, Consumer<Optional<Result.Refused>> heard) {
             if (problem.isEmpty()) {
                 watch(request, heard);
@@ -563,10 +577,10 @@ final class Sessions implements ClientState {
         }
 
         /**
-         * Asks the leader for the members of the group, again and again: the client is one of them by that. It hears
-         * when they change.
+         * Watches the members of the group in a loop, which keeps the client a member. The client is notified when the
+         * members change.
          *
-         * @param joined hears that all others can see it now, or why it may not join
+         * @param joined is called when the other members can see this one, or with the reason why it may not join
          */
         private void watch(Request heartbeat, Consumer<Optional<Result.Refused>> joined) {
             Request request = heartbeat.apart(why -> watchAgain(heartbeat, why, joined));
@@ -607,7 +621,7 @@ final class Sessions implements ClientState {
             });
         }
 
-        /** The client stands still for 10 s, and goes on there. */
+        /** Sends an offset reset to the client, which pauses for 10 s and continues at the new offsets. */
         private void move(Request heartbeat, SoughtPlaces places) {
 
             String topic = Namespaces.strip(heartbeat.isolatedNamespace(), places.getTopic());
@@ -695,8 +709,8 @@ final class Sessions implements ClientState {
         }
 
         /**
-         * The next heartbeat opens another one. A client that has said goodbye and comes back with the same name loses
-         * its first one, and gets the second one at once.
+         * Handles the end of the Telemetry stream; the next heartbeat opens a new one. If a client has unregistered and
+         * returns with the same ID, the server completes its first stream, and a second one is opened immediately.
          */
         @Override
         public void end(io.grpc.Status status) {

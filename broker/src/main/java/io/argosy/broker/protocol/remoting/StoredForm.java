@@ -33,16 +33,16 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 
 /**
- * Messages of classic clients as they are stored: as those of official ones, so that both kinds read them. What has no
- * field there is a {@link ClassicPart}.
+ * Converts between remoting messages and the stored format. That format is the message of gRPC clients, so both kinds
+ * of clients can read it. Data that has no field there is stored in a {@link ClassicPart}.
  *
- * <p>As classic consumers read a message: total size, magic, CRC of the body, queue id, flag (4 each), queue offset,
+ * <p>Remoting consumers read this layout: total size, magic, CRC of the body, queue ID, flag (4 each), queue offset,
  * physical offset (8 each), system flag (4), born time (8), born host (8), store time (8), store host (8, or 20 with
  * IPv6), reconsume times (4), prepared offset (8), body (4 + n), topic (1 + n), properties (2 + n).
  */
 final class StoredForm {
 
-    /** A half message, of system flags. */
+    /** The system flag of a half message. */
     static final int HALF = 4;
 
     /** The system flag of a message whose store host is an IPv6 address. */
@@ -52,13 +52,14 @@ final class StoredForm {
     private static final int FIXED_BYTES = 83;
     private static final int PROPERTIES_BYTES_MAX = Short.MAX_VALUE;
 
-    /** What clients read as levels, in seconds. */
+    /** The delay of each delay level, in seconds. */
     private static final int[] LEVELS = {
         1, 5, 10, 30, 60, 120, 180, 240, 300, 360, 420, 480, 540, 600, 1200, 1800, 3600, 7200
     };
 
     /**
-     * These have fields, or are made for each consumer, or would delay a message again that an application passes on.
+     * The properties that are not stored: they have their own fields, are generated on delivery, or would delay a
+     * forwarded message again.
      */
     private static final Set<String> NOT_KEPT = Set.of(
             Properties.TAGS,
@@ -81,10 +82,10 @@ final class StoredForm {
     private StoredForm() {}
 
     /**
-     * A message that was sent.
+     * A message as a remoting producer sent it.
      *
-     * @param body uncompressed
-     * @param id if the client gave none
+     * @param body the uncompressed body
+     * @param id the message ID to use if the client sent none
      */
     record Sent(
             String topic,
@@ -99,10 +100,10 @@ final class StoredForm {
             String id) {}
 
     /**
-     * The message for SendMessage.
+     * Converts a sent message to the stored format.
      *
-     * @param ordered the topic wants a message group
-     * @throws Result.Refused if it breaks a rule
+     * @param ordered whether the topic requires a message group
+     * @throws Result.Refused if the message is invalid
      */
     static Message store(Sent sent, boolean ordered, long nowMillis) {
         Map<String, String> properties = sent.properties;
@@ -217,7 +218,7 @@ final class StoredForm {
                 : Optional.empty();
     }
 
-    /** @param level from 1 on; what is higher counts as the highest */
+    /** @param level the delay level, from 1; a level above the highest counts as the highest */
     static long levelMillis(long level) {
         return LEVELS[(int) Math.min(LEVELS.length, level) - 1] * 1000L;
     }
@@ -231,7 +232,7 @@ final class StoredForm {
         }
     }
 
-    /** All properties, as a classic consumer gets them. */
+    /** Returns all properties that a remoting consumer receives. */
     static Map<String, String> properties(Message message, ClassicPart own, String cluster) {
         SystemProperties system = message.getSystemProperties();
         Map<String, String> properties = new LinkedHashMap<>();
@@ -255,11 +256,11 @@ final class StoredForm {
     }
 
     /**
-     * A message as a classic consumer reads it.
+     * Encodes a message for a remoting consumer.
      *
-     * @param message whose body is {@link OpenBodies open}
-     * @param topic as the consumer calls it
-     * @param systemFlag for half messages
+     * @param message the message, with a {@link OpenBodies decompressed} body
+     * @param topic the topic under the name that the consumer uses
+     * @param systemFlag {@link #HALF} for a half message, and otherwise 0
      * @param own the part of the message that only remoting clients use
      */
     static ByteString read(
@@ -275,7 +276,7 @@ final class StoredForm {
         byte[] name = topic.getBytes(UTF_8);
         byte[] text = Properties.text(properties).getBytes(UTF_8);
         if (text.length > PROPERTIES_BYTES_MAX) {
-            // Official clients may send more than fits: then those count by which a message is known.
+            // gRPC clients can send more properties than fit. Only those that identify the message are then kept.
             Map<String, String> few = new LinkedHashMap<>(properties);
             few.keySet().removeAll(message.getUserPropertiesMap().keySet());
             text = Properties.text(few).getBytes(UTF_8);
@@ -336,7 +337,7 @@ final class StoredForm {
         return bytes << Integer.SIZE | Integer.parseInt(address.group(5));
     }
 
-    /** A retry topic holds messages of others: a consumer that has them calls them by their first topic. */
+    /** Returns whether the topic is the retry topic of a consumer group. */
     static boolean isRetry(String topic) {
         return topic.startsWith(ResourceNames.RETRY_PREFIX);
     }

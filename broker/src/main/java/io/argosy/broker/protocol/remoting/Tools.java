@@ -34,8 +34,8 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
 /**
- * What {@code mqadmin} and the dashboard ask about brokers, topics and groups: operators' calls, which need a user of
- * the cluster and its rights.
+ * Handles the queries of {@code mqadmin} and the dashboard about topics and consumer groups. It calls the admin
+ * service, which checks the user's permissions.
  */
 final class Tools {
 
@@ -58,7 +58,7 @@ final class Tools {
 
     // ---- topics ----
 
-    /** With a retry topic for each consumer group: by these, tools find the groups. */
+    /** Responds with all topic names, plus a retry topic for each consumer group, by which tools find the groups. */
     void topics(Request request) {
         listTopics(
                 request,
@@ -86,7 +86,7 @@ final class Tools {
         describeTopic(request, request.text("topic"), answer -> request.done(settings(answer.getTopic())));
     }
 
-    /** The dashboard sends all of them back when one is changed. */
+    /** Returns the settings of a topic as JSON. The dashboard sends all of them back when one is changed. */
     private static String settings(TopicInfo topic) {
         int permission = switch (topic.getPermission()) {
             case TOPIC_PERMISSION_NONE -> 0;
@@ -101,7 +101,7 @@ final class Tools {
                 + ",\"topicSysFlag\":0,\"writeQueueNums\":" + topic.getQueueCount() + '}';
     }
 
-    /** Where the queues of a topic begin and end. */
+    /** Responds with the minimum and maximum offset of each queue of a topic. */
     void topicState(Request request) {
         String topic = request.text("topic");
         describeTopic(request, topic, answer -> {
@@ -140,7 +140,7 @@ final class Tools {
         });
     }
 
-    /** One that does not exist yet has those that it would get. */
+    /** Responds with the settings of a consumer group, or with the defaults if it does not exist yet. */
     void settingsOfGroup(Request request) {
         String name = request.find("group").orElseGet(() -> request.text("groupName"));
         describeGroup(
@@ -154,7 +154,7 @@ final class Tools {
                         group.getSettings().getPausedUntilMillis() > clock.millis())));
     }
 
-    /** The dashboard sends all of them back when one is changed. */
+    /** Returns the settings of a consumer group as JSON. The dashboard sends all of them back when one is changed. */
     private static String groupSettings(String name, int attempts, boolean isPaused) {
         return "{\"brokerId\":0,\"consumeBroadcastEnable\":true,\"consumeEnable\":" + !isPaused
                 + ",\"consumeFromMinEnable\":true,\"groupName\":" + Json.quoted(name)
@@ -170,7 +170,7 @@ final class Tools {
         });
     }
 
-    // ---- calls that several of these need ----
+    // ---- shared calls ----
 
     static void describeTopic(Request request, String topic, Consumer<DescribeTopicResponse> answer) {
         ask(
@@ -189,7 +189,7 @@ final class Tools {
                 });
     }
 
-    /** @param answer is empty if there is no such group */
+    /** @param answer receives an empty response if the group does not exist */
     static void describeGroup(Request request, String group, Consumer<DescribeGroupResponse> answer) {
         ask(
                 request,
@@ -198,7 +198,7 @@ final class Tools {
                 answer);
     }
 
-    /** All pages as one: the tools know of none. */
+    /** Fetches and merges all pages of the topic list, because tools do not support paging. */
     static void listTopics(Request request, boolean figures, Consumer<ListTopicsResponse> answer) {
         listTopics(
                 request, ListTopicsRequest.newBuilder().setFigures(figures), ListTopicsResponse.newBuilder(), answer);
@@ -220,7 +220,7 @@ final class Tools {
         });
     }
 
-    /** The same for groups. */
+    /** Fetches and merges all pages of the consumer group list. */
     static void listGroups(Request request, boolean figures, Consumer<ListGroupsResponse> answer) {
         listGroups(
                 request, ListGroupsRequest.newBuilder().setFigures(figures), ListGroupsResponse.newBuilder(), answer);
@@ -249,7 +249,7 @@ final class Tools {
 
     // ---- text ----
 
-    /** Offsets by queue, as clients and tools read them. */
+    /** Returns offsets by queue in the JSON form that clients and tools parse. */
     String places(String topic, Map<Integer, Long> offsets) {
         return offsets.entrySet().stream()
                 .map(place -> queue(topic, place.getKey()) + ':' + place.getValue())
@@ -269,7 +269,7 @@ final class Tools {
                 + Json.quoted(topic) + '}';
     }
 
-    /** Under which the queues of this replica are read. */
+    /** Returns the broker name under which clients read the queues of this replica. */
     String brokerName() {
         return routes.ownGroups().stream().findFirst().map(Group::name).orElse("");
     }

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
  */
 final class TopicCreation {
 
-    /** Clients wait for 6 s. */
+    /** Shorter than the 6 s for which clients wait. */
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     private static final int READ_WRITE = 6;

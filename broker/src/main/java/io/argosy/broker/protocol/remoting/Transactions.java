@@ -40,7 +40,7 @@ final class Transactions {
             fields.put("msgId", id);
             fields.put("transactionId", id);
             fields.put("offsetMsgId", offsetId.text());
-            // An official client may have sent it under the name of this group.
+            // The body may be compressed, because a gRPC client can send a message under the name of this group.
             ByteString body = StoredForm.read(
                     OpenBodies.alone(message),
                     message.getTopic().getName(),
