@@ -9,9 +9,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedSet;
-import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -28,8 +25,6 @@ final class LogLevels {
      * credentials.
      */
     private static final String ALL = "io.argosy";
-
-    private static final String PACKAGE = "io\\.argosy(\\.[a-z]\\w*){1,3}";
 
     /**
      * An active override of a logger's level.
@@ -68,24 +63,26 @@ final class LogLevels {
         if (time.isNegative() || time.isZero() || time.compareTo(TIME_MAX) > 0) {
             return Optional.of("the duration of the log level change must be greater than 0 and at most one day");
         }
-        Optional<String> name = part.isEmpty()
-                ? Optional.of(ALL)
-                : Stream.of(ALL + ".broker." + part, ALL + "." + part)
-                        .filter(LogLevels::isPackage)
-                        .findFirst();
-        if (name.isEmpty()) {
+        List<String> packages = part.isEmpty() ? List.of(ALL) : LogComponents.packagesOf(part);
+        if (packages.isEmpty()) {
             return Optional.of(
                     "there is no such component; use one of the components that have written log messages so far: "
-                            + String.join(", ", parts()));
+                            + String.join(
+                                    ", ",
+                                    LogComponents.namesOf(
+                                            loggers.getLoggerList().stream().map(Logger::getName))));
         }
-        Logger logger = loggers.getLogger(name.get());
+        packages.forEach(name -> override(loggers.getLogger(name), level, time));
+        return Optional.empty();
+    }
+
+    private void override(Logger logger, String level, Duration time) {
         Change earlier = changes.get(logger.getName());
         Change change = new Change(earlier == null ? logger.getLevel() : earlier.before, ++count);
         changes.put(logger.getName(), change);
         log.info("log level set of={} level={} forSeconds={}", logger.getName(), level, time.toSeconds());
         logger.setLevel(Level.toLevel(level));
         timers.schedule(time.toNanos(), () -> end(logger, change));
-        return Optional.empty();
     }
 
     private synchronized void end(Logger logger, Change change) {
@@ -93,23 +90,5 @@ final class LogLevels {
             logger.setLevel(change.before);
             log.info("log level restored of={}", logger.getName());
         }
-    }
-
-    /**
-     * Returns whether the package exists, even if it has no logger yet: a follower has not loaded the leader's classes.
-     */
-    private static boolean isPackage(String name) {
-        return name.matches(PACKAGE)
-                && LogLevels.class.getResource("/" + name.replace('.', '/') + "/package-info.class") != null;
-    }
-
-    /** Returns the packages that have loggers, without the prefix {@code io.argosy} or {@code io.argosy.broker}. */
-    private SortedSet<String> parts() {
-        SortedSet<String> parts = new TreeSet<>();
-        loggers.getLoggerList().stream()
-                .map(Logger::getName)
-                .filter(name -> name.matches(PACKAGE))
-                .forEach(name -> parts.add(name.replaceFirst("^io\\.argosy\\.(broker\\.)?", "")));
-        return parts;
     }
 }

@@ -10,6 +10,9 @@ import java.time.Duration;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class LogLevelsTest {
 
@@ -76,6 +79,38 @@ final class LogLevelsTest {
                 .isTrue();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"", "broker."})
+    void everyBrokerComponentOfEarlierVersionsIsStillAccepted(String prefix) {
+        String components = "access admin audit classic command consume due feature filter group leader leading leases"
+                + " letters message metrics publish query queue quota registration release replicated retention rpc"
+                + " session settings share state stream topic upgrade waiting";
+
+        assertThat(components.split(" "))
+                .allSatisfy(name -> assertThat(levels.set("debug", prefix + name, TEN_MINUTES))
+                        .as(name)
+                        .isEmpty());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "rpc, broker.protocol.rocketmq",
+        "due, broker.leader.timer",
+        "wire.classic, server.remoting",
+        "wire.classic, broker.protocol.remoting",
+        "wire.listener, server.listener",
+        "wire.onward, server.forwarding",
+        "wire.plane, server.rocketmq",
+        "wire.session, server.session"
+    })
+    void aFormerNameSelectsThePackageThatHasTheCodeNow(String component, String packageName) {
+        assertThat(levels.set("debug", component, TEN_MINUTES)).isEmpty();
+
+        assertThat(loggers.getLogger("io.argosy." + packageName).isDebugEnabled())
+                .isTrue();
+        assertThat(leases.isDebugEnabled()).isFalse();
+    }
+
     @Test
     void librariesAreLeftAlone() {
         assertThat(levels.set("trace", "", TEN_MINUTES)).isEmpty();
@@ -88,7 +123,7 @@ final class LogLevelsTest {
     void whatMakesNoSenseIsRefusedWithWhatDoes() {
         assertThat(levels.set("debug", "lease", TEN_MINUTES))
                 .contains(
-                        "there is no such component; use one of the components that have written log messages so far: broker, leases, raft, raft.node");
+                        "there is no such component; use one of the components that have written log messages so far: broker, leader, leader.leases, raft, raft.node");
         assertThat(levels.set("loud", "", TEN_MINUTES)).isPresent();
         assertThat(levels.set("debug", "", Duration.ZERO)).isPresent();
         assertThat(levels.set("debug", "", Duration.ofHours(25))).isPresent();
