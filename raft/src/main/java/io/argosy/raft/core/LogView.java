@@ -202,11 +202,6 @@ final class LogView {
         return copy(from, to);
     }
 
-    /** Returns the frame bytes of the entries from..to, which must be in memory. */
-    long bytesOf(long from, long to) {
-        return cumulativeAt(to) - cumulativeAt(from - 1);
-    }
-
     /** Evicts the oldest entries from memory until the size limit is met, but no entry after {@code upTo}. */
     void evict(long upTo, long tailBytesMax) {
         while (tailFirst <= upTo && tailFirst <= lastIndex && cumulativeLast - cumulativeBeforeTail > tailBytesMax) {

@@ -1,6 +1,5 @@
 package io.argosy.raft.node;
 
-import io.argosy.raft.GroupClock;
 import io.argosy.raft.OperatorResult;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.RaftConfig;
@@ -9,16 +8,10 @@ import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ScrubStatus;
 import io.argosy.raft.StateMachine;
 import io.argosy.raft.storage.Disk;
-import io.argosy.raft.storage.LocalStore;
 import io.argosy.raft.storage.ReplicaStore;
-import io.argosy.raft.transport.GrpcPeerTransport;
 import io.argosy.raft.transport.PeerTransport;
-import io.argosy.wire.auth.ClusterSecret;
-import io.argosy.wire.auth.PeerCredentials;
-import io.argosy.wire.grpc.LateServices;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,34 +59,6 @@ public final class RaftServer implements RaftNode {
 
     /** Whether {@link #close} timed out waiting for a thread, which may then find its state machine closed. */
     private volatile boolean abandoned;
-
-    /**
-     * Opens the data directory and starts a replica that communicates with its peers over gRPC.
-     *
-     * @param secureRandom the source of nonces and session IDs
-     * @throws Disk.StoreLockedException if another replica is using the directory
-     * @throws io.argosy.raft.storage.DamagedStoreException if the store is too corrupt to start
-     */
-    public static RaftServer open(
-            RaftConfig config,
-            Disk disk,
-            ClusterSecret secret,
-            SecureRandom secureRandom,
-            StateMachine stateMachine,
-            Surroundings surroundings)
-            throws IOException {
-        LocalStore store = LocalStore.open(disk, config.dataFolder(), config.storage(), surroundings.uuids());
-        PeerTransport transport = new GrpcPeerTransport(
-                config,
-                store.storeUuid(),
-                store::recoveryEpoch,
-                PeerCredentials.of(secret, secureRandom),
-                secureRandom,
-                surroundings.nanoClock(),
-                new GroupClock(surroundings.clock(), surroundings.nanoClock()),
-                new LateServices());
-        return start(config, disk, store, stateMachine, transport, surroundings);
-    }
 
     /**
      * Starts a replica on an open store. Closing the node closes the store and the transport.

@@ -7,7 +7,6 @@ import java.util.concurrent.ThreadFactory;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
-import java.util.random.RandomGeneratorFactory;
 
 /**
  * A node's injected dependencies other than the disk and the network.
@@ -35,16 +34,5 @@ public record Surroundings(
             ThreadFactory threads,
             FailureHook failure) {
         this(nanoClock, random, uuids, threads, failure, () -> Instant.EPOCH.plusNanos(nanoClock.getAsLong()));
-    }
-
-    /** Returns the production dependencies: system clocks, real threads, and halting the process on a fatal error. */
-    public static Surroundings ofProcess() {
-        return new Surroundings(
-                System::nanoTime,
-                RandomGeneratorFactory.getDefault().create(),
-                UUID::randomUUID,
-                Thread::new,
-                FailureHook.HALT,
-                InstantSource.system());
     }
 }
