@@ -14,8 +14,6 @@ import io.argosy.server.config.ServerKeys;
 import io.argosy.server.config.ValueType;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.tls.Encryption;
-import io.argosy.wire.tls.PemFiles;
-import io.argosy.wire.tls.TlsUse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -85,7 +83,6 @@ final class BrokerKeys {
 
     static final ConfigKey<Integer> CLIENT_PORT =
             ConfigKey.of("client.port", ServerKeys.PORT, 10911, "Port for clients");
-    static final ConfigKey<TlsUse> CLIENT_TLS = ServerKeys.clientTls(TlsUse.class, TlsUse.PREFERRED);
     static final ConfigKey<Integer> CLIENT_CONNECTIONS_PER_ADDRESS = ConfigKey.of(
             "client.connectionsPerAddress",
             ValueType.integer(0, 1_000_000),
@@ -102,7 +99,6 @@ final class BrokerKeys {
             ConfigKey.of("peer.host", ServerKeys.HOST, "127.0.0.1", "Listen address for Raft replication");
     static final ConfigKey<Integer> PEER_PORT =
             ConfigKey.of("peer.port", ServerKeys.PORT, 10912, "Port for Raft replication");
-    static final ConfigKey<TlsUse> PEER_TLS = ServerKeys.peerTls(TlsUse.class, TlsUse.REQUIRED);
     static final ConfigKey<String> ADMIN_HOST = ConfigKey.of(
             "admin.host",
             ServerKeys.HOST,
@@ -257,14 +253,14 @@ final class BrokerKeys {
             CLIENT_PORT,
             ServerKeys.CLIENT_TLS_CERTIFICATE,
             ServerKeys.CLIENT_TLS_KEY,
-            CLIENT_TLS,
+            ServerKeys.CLIENT_TLS,
             ServerKeys.CLIENT_TLS_USERS,
             CLIENT_CONNECTIONS_PER_ADDRESS,
             ServerKeys.CLIENT_CLASSIC,
             CLIENT_OPEN_TO,
             PEER_HOST,
             PEER_PORT,
-            PEER_TLS,
+            ServerKeys.PEER_TLS,
             ServerKeys.PEER_TLS_CERTIFICATE,
             ServerKeys.PEER_TLS_KEY,
             ServerKeys.PEER_TLS_AUTHORITY,
@@ -310,13 +306,7 @@ final class BrokerKeys {
         RaftConfig.Timing timing = config.build(
                 ELECTION_MIN,
                 c -> new RaftConfig.Timing(c.get(TICK), c.get(HEARTBEAT), c.get(ELECTION_MIN), c.get(ELECTION_MAX)));
-        Encryption tls = Encryption.of(
-                PemFiles.of(config.get(ServerKeys.CLIENT_TLS_CERTIFICATE), config.get(ServerKeys.CLIENT_TLS_KEY)),
-                config.get(ServerKeys.CLIENT_TLS_USERS),
-                config.get(CLIENT_TLS),
-                PemFiles.of(config.get(ServerKeys.PEER_TLS_CERTIFICATE), config.get(ServerKeys.PEER_TLS_KEY)),
-                config.get(ServerKeys.PEER_TLS_AUTHORITY),
-                config.get(PEER_TLS));
+        Encryption tls = ServerKeys.encryption(config);
         return config.build(
                 REPLICAS,
                 c -> new BrokerConfig(

@@ -25,7 +25,7 @@ public record ReplicaAddresses(HostPort client, HostPort peer, HostPort admin) {
      * Parses {@code 1.client=host:port,1.peer=host:port,1.admin=host:port,2.client=...}, or the equivalent nested map
      * in a file.
      */
-    static final ValueType<SortedMap<Integer, ReplicaAddresses>> MAP = ValueType.of(
+    static final ValueType<SortedMap<Integer, ReplicaAddresses>> MAP = new ValueType<>(
             "map",
             "for each replica id (1 to 1023): client, peer and admin = host:port",
             ReplicaAddresses::readAll,

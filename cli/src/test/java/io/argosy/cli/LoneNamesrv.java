@@ -25,6 +25,8 @@ public final class LoneNamesrv {
                 ports.namesrvAt(2),
                 secret,
                 defaults.scanInterval(),
-                defaults.expiry()));
+                defaults.expiry(),
+                defaults.tls(),
+                true));
     }
 }

@@ -112,11 +112,6 @@ public final class DevCluster implements AutoCloseable {
 
     private final Replicas replicas;
 
-    /** Like {@link #start(Path, DevPorts, Hosts)}, on loopback. */
-    public static DevCluster start(Path folder, DevPorts ports) {
-        return start(folder, ports, Hosts.LOOPBACK);
-    }
-
     /**
      * Starts all servers, and bootstraps the broker groups if the directory is new. Returns before a leader is elected.
      * A replica failure halts the process, because a degraded cluster would hide the fault.
@@ -174,7 +169,8 @@ public final class DevCluster implements AutoCloseable {
                         secretFile,
                         defaults.scanInterval(),
                         defaults.expiry(),
-                        ENCRYPTION)));
+                        ENCRYPTION,
+                        defaults.classicClients())));
         for (int group = 1; group <= ports.groups(); group++) {
             groups.add(begin(group, group == 1 ? folder : folder.resolve(name(group)), namesrv, purpose, failure));
         }

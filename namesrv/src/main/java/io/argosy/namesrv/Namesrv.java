@@ -17,11 +17,11 @@ import io.argosy.server.process.StartException;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.auth.PeerCredentials;
+import io.argosy.wire.grpc.DaemonThreads;
 import io.argosy.wire.grpc.OrderlyStop;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
-import io.micrometer.core.instrument.Gauge;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -81,12 +81,11 @@ public final class Namesrv implements AutoCloseable {
         OptionalLong startNanos =
                 config.registration().port() == 0 ? OptionalLong.empty() : OptionalLong.of(nanoClock.getAsLong());
         RouteTable table = new RouteTable(config.expiry(), startNanos);
-        Gauge.builder("argosy.namesrv.groups", table, RouteTable::groupsWithRoutes)
-                .description("Broker groups with a route")
-                .register(metrics.registry());
-        Gauge.builder("argosy.namesrv.refused", table, t -> t.refused().size())
-                .description("Replicas that are kept out, because another group or process has their name")
-                .register(metrics.registry());
+        metrics.gauge("argosy.namesrv.groups", "Broker groups with a route", table::groupsWithRoutes);
+        metrics.gauge(
+                "argosy.namesrv.refused",
+                "Replicas that are kept out, because another group or process has their name",
+                () -> table.refused().size());
         ClientLimits limits = ClientLimits.ofProcess(CONNECTION_BYTES);
         limits.describeTo(metrics::gauge);
         InstantSource clock = InstantSource.system();
@@ -126,11 +125,8 @@ public final class Namesrv implements AutoCloseable {
 
     private static void lookRegularly(
             NamesrvConfig config, RouteTable table, Runnable looks, LongSupplier nanoClock, Lifecycle lifecycle) {
-        ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread thread = new Thread(task, "housekeeping");
-            thread.setDaemon(true);
-            return thread;
-        });
+        ScheduledExecutorService timer =
+                Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("housekeeping"));
         lifecycle.onStop("housekeeping", timer::shutdownNow);
         every(timer, config.scanInterval().toNanos(), () -> table.expire(nanoClock.getAsLong()));
         every(timer, LOOK_NANOS, looks);

@@ -8,8 +8,6 @@ import io.argosy.server.config.Listener;
 import io.argosy.server.config.ServerKeys;
 import io.argosy.server.config.ValueType;
 import io.argosy.wire.tls.Encryption;
-import io.argosy.wire.tls.PemFiles;
-import io.argosy.wire.tls.TlsUse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -36,40 +34,15 @@ public record NamesrvConfig(
         Encryption tls,
         boolean classicClients) {
 
-    /** Uses the default TLS settings: a certificate generated at startup, with plaintext clients allowed. */
-    public NamesrvConfig(
-            HostPort client,
-            HostPort registration,
-            HostPort ops,
-            Path secretFile,
-            Duration scanInterval,
-            Duration expiry) {
-        this(client, registration, ops, secretFile, scanInterval, expiry, Encryption.DEFAULT);
-    }
-
-    /** Accepts both gRPC and remoting clients. */
-    public NamesrvConfig(
-            HostPort client,
-            HostPort registration,
-            HostPort ops,
-            Path secretFile,
-            Duration scanInterval,
-            Duration expiry,
-            Encryption tls) {
-        this(client, registration, ops, secretFile, scanInterval, expiry, tls, true);
-    }
-
     static final Duration SCAN_INTERVAL_DEFAULT = Duration.ofSeconds(10);
     static final Duration EXPIRY_DEFAULT = Duration.ofMinutes(2);
 
     static final ConfigKey<Integer> CLIENT_PORT =
             ConfigKey.of("client.port", ServerKeys.PORT, 8081, "Port for clients; 0 selects a free port");
-    static final ConfigKey<TlsUse> CLIENT_TLS = ServerKeys.clientTls(TlsUse.class, TlsUse.PREFERRED);
     static final ConfigKey<String> REGISTRATION_HOST =
             ConfigKey.of("registration.host", ServerKeys.HOST, "127.0.0.1", "Listen address for broker registration");
     static final ConfigKey<Integer> REGISTRATION_PORT = ConfigKey.of(
             "registration.port", ServerKeys.PORT, 8082, "Port for broker registration; 0 selects a free port");
-    static final ConfigKey<TlsUse> PEER_TLS = ServerKeys.peerTls(TlsUse.class, TlsUse.REQUIRED);
     static final ConfigKey<Integer> OPS_PORT = ConfigKey.of(
             "ops.port", ServerKeys.PORT, 8083, "Port for /metrics, /livez and /readyz; 0 selects a free port");
     static final ConfigKey<Duration> SCAN_INTERVAL = ConfigKey.of(
@@ -90,12 +63,12 @@ public record NamesrvConfig(
             CLIENT_PORT,
             ServerKeys.CLIENT_TLS_CERTIFICATE,
             ServerKeys.CLIENT_TLS_KEY,
-            CLIENT_TLS,
+            ServerKeys.CLIENT_TLS,
             ServerKeys.CLIENT_TLS_USERS,
             ServerKeys.CLIENT_CLASSIC,
             REGISTRATION_HOST,
             REGISTRATION_PORT,
-            PEER_TLS,
+            ServerKeys.PEER_TLS,
             ServerKeys.PEER_TLS_CERTIFICATE,
             ServerKeys.PEER_TLS_KEY,
             ServerKeys.PEER_TLS_AUTHORITY,
@@ -127,20 +100,14 @@ public record NamesrvConfig(
                 config.get(ServerKeys.SECRET_FILE),
                 config.get(SCAN_INTERVAL),
                 config.get(EXPIRY),
-                Encryption.of(
-                        PemFiles.of(
-                                config.get(ServerKeys.CLIENT_TLS_CERTIFICATE), config.get(ServerKeys.CLIENT_TLS_KEY)),
-                        config.get(ServerKeys.CLIENT_TLS_USERS),
-                        config.get(CLIENT_TLS),
-                        PemFiles.of(config.get(ServerKeys.PEER_TLS_CERTIFICATE), config.get(ServerKeys.PEER_TLS_KEY)),
-                        config.get(ServerKeys.PEER_TLS_AUTHORITY),
-                        config.get(PEER_TLS)),
+                ServerKeys.encryption(config),
                 config.get(ServerKeys.CLIENT_CLASSIC));
     }
 
     /** Returns settings for an embedded name server: loopback, free ports and default timeouts. */
     public static NamesrvConfig local(Path secretFile) {
         HostPort anyPort = new HostPort("127.0.0.1", 0);
-        return new NamesrvConfig(anyPort, anyPort, anyPort, secretFile, SCAN_INTERVAL_DEFAULT, EXPIRY_DEFAULT);
+        return new NamesrvConfig(
+                anyPort, anyPort, anyPort, secretFile, SCAN_INTERVAL_DEFAULT, EXPIRY_DEFAULT, Encryption.DEFAULT, true);
     }
 }

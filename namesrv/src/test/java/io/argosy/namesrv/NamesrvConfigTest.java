@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.argosy.server.config.ConfigReference;
 import io.argosy.server.config.ConfigSources;
 import io.argosy.server.config.HostPort;
+import io.argosy.wire.tls.Encryption;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 final class NamesrvConfigTest {
@@ -18,9 +21,9 @@ final class NamesrvConfigTest {
 
     @Test
     void defaultsAreThoseOfTheContract() {
-        NamesrvConfig config = NamesrvConfig.of(ConfigSources.none()
-                .withFlags(List.of("secretFile=cluster.secret"))
-                .load(NamesrvConfig.KEYS));
+        NamesrvConfig config =
+                NamesrvConfig.of(new ConfigSources(Optional.empty(), Map.of(), List.of("secretFile=cluster.secret"))
+                        .load(NamesrvConfig.KEYS));
 
         assertThat(config)
                 .isEqualTo(new NamesrvConfig(
@@ -29,13 +32,17 @@ final class NamesrvConfigTest {
                         new HostPort("127.0.0.1", 8083),
                         Path.of("cluster.secret"),
                         Duration.ofSeconds(10),
-                        Duration.ofMinutes(2)));
+                        Duration.ofMinutes(2),
+                        Encryption.DEFAULT,
+                        true));
     }
 
     @Test
     void aCertificateWithoutItsKeyIsRefused() {
-        assertThatThrownBy(() -> NamesrvConfig.of(ConfigSources.none()
-                        .withFlags(List.of("secretFile=cluster.secret", "client.tlsCertificate=chain.pem"))
+        assertThatThrownBy(() -> NamesrvConfig.of(new ConfigSources(
+                                Optional.empty(),
+                                Map.of(),
+                                List.of("secretFile=cluster.secret", "client.tlsCertificate=chain.pem"))
                         .load(NamesrvConfig.KEYS)))
                 .hasMessageContaining("client.tlsCertificate and client.tlsKey must be set together");
     }

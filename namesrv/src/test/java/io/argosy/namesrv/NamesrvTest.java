@@ -56,7 +56,9 @@ final class NamesrvTest {
                     local.ops(),
                     local.secretFile(),
                     local.scanInterval(),
-                    local.expiry());
+                    local.expiry(),
+                    local.tls(),
+                    true);
 
             assertThatThrownBy(() -> Namesrv.start(clash))
                     .isInstanceOfSatisfying(
@@ -79,7 +81,8 @@ final class NamesrvTest {
                 local.expiry(),
                 shown(
                         pem("CERTIFICATE", own.certificate().getEncoded()),
-                        pem("PRIVATE KEY", own.key().getEncoded())));
+                        pem("PRIVATE KEY", own.key().getEncoded())),
+                true);
 
         try (Namesrv namesrv = Namesrv.start(config);
                 SSLSocket client = trusting(own.certificate()).createSocket()) {
@@ -103,7 +106,8 @@ final class NamesrvTest {
                 local.secretFile(),
                 local.scanInterval(),
                 local.expiry(),
-                shown(folder.resolve("none.pem"), folder.resolve("none.key")));
+                shown(folder.resolve("none.pem"), folder.resolve("none.key")),
+                true);
 
         assertThatThrownBy(() -> Namesrv.start(config))
                 .hasMessageContaining("certificate and key for clients")

@@ -1,6 +1,5 @@
 package io.argosy.namesrv.registration;
 
-import com.google.protobuf.ByteString;
 import io.argosy.namesrv.route.GroupRoute;
 import io.argosy.namesrv.route.RouteTable;
 import io.argosy.namesrv.route.RouteTable.GroupTopics;
@@ -10,10 +9,9 @@ import io.argosy.proto.v1.GroupRoutes;
 import io.argosy.proto.v1.KnownTopics;
 import io.argosy.proto.v1.RoutedReplica;
 import io.argosy.proto.v1.RoutesGrpc;
+import io.argosy.wire.route.ClusterView;
 import io.grpc.stub.StreamObserver;
-import java.nio.ByteBuffer;
 import java.util.Map;
-import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -41,7 +39,7 @@ public final class RoutesService extends RoutesGrpc.RoutesImplBase {
     private static boolean isKnown(GroupRoute group, Map<String, KnownTopics> known) {
         KnownTopics topics = known.get(group.name());
         return topics != null
-                && topics.getGroupUuid().equals(bytes(group.groupUuid()))
+                && topics.getGroupUuid().equals(ClusterView.bytes(group.groupUuid()))
                 && topics.getTerm() == group.term()
                 && topics.getTopicsVersion() == group.topicsVersion();
     }
@@ -50,7 +48,7 @@ public final class RoutesService extends RoutesGrpc.RoutesImplBase {
         GroupRoute group = each.group();
         GroupRoutes.Builder routes = GroupRoutes.newBuilder()
                 .setName(group.name())
-                .setGroupUuid(bytes(group.groupUuid()))
+                .setGroupUuid(ClusterView.bytes(group.groupUuid()))
                 .setTerm(group.term())
                 .setLeaderId(group.leader().orElse(0))
                 .setAutoCreate(group.autoCreate())
@@ -66,11 +64,5 @@ public final class RoutesService extends RoutesGrpc.RoutesImplBase {
                         .setIncarnation(replica.incarnation())));
         each.topics().ifPresent(routes::addAllTopics);
         return routes.build();
-    }
-
-    private static ByteString bytes(UUID uuid) {
-        ByteBuffer bytes = ByteBuffer.allocate(2 * Long.BYTES);
-        bytes.putLong(uuid.getMostSignificantBits()).putLong(uuid.getLeastSignificantBits());
-        return ByteString.copyFrom(bytes.flip());
     }
 }

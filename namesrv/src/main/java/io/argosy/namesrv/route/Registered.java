@@ -47,26 +47,11 @@ public record Registered(
                 .orElseThrow();
     }
 
-    Registered withFence(Fence newer) {
+    /** Returns a copy with the given fence, without the topics and retry policies, which are not needed later. */
+    Registered summary(Fence newer) {
         return new Registered(
                 replicaId,
                 newer,
-                replicas,
-                topicsVersion,
-                topics,
-                autoCreate,
-                heldNanos,
-                incarnation,
-                namespaces,
-                retries,
-                leaving);
-    }
-
-    /** Returns a copy without topics and retry policies, which is enough to identify the replica later. */
-    Registered withoutTopics() {
-        return new Registered(
-                replicaId,
-                fence,
                 replicas,
                 topicsVersion,
                 List.of(),

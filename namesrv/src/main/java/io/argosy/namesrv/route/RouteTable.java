@@ -79,7 +79,7 @@ public final class RouteTable {
         /** Applies a full registration, unless the table has newer state under the group's name. */
         public Verdict full(Registered state, long nowNanos) {
             synchronized (RouteTable.this) {
-                told = Optional.of(state.withoutTopics());
+                told = Optional.of(state.summary(state.fence()));
                 Optional<Verdict> refusal = refusal(state, nowNanos);
                 if (refusal.isPresent()) {
                     return refusal.get();
@@ -122,7 +122,7 @@ public final class RouteTable {
          */
         public Verdict gone(Registered state) {
             synchronized (RouteTable.this) {
-                told = Optional.of(state.withoutTopics());
+                told = Optional.of(state.summary(state.fence()));
                 Fence left = state.fence();
                 if (!isGone(left)) {
                     log.info("group has left the cluster name={} uuid={}", left.groupName(), left.groupUuid());
@@ -184,7 +184,7 @@ public final class RouteTable {
             if (told.isEmpty()) {
                 return new Verdict.SendFull();
             }
-            Optional<Verdict> refusal = refusal(told.get().withFence(newer), nowNanos);
+            Optional<Verdict> refusal = refusal(told.get().summary(newer), nowNanos);
             if (refusal.isPresent()) {
                 return refusal.get();
             }

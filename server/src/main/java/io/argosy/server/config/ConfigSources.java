@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -26,14 +27,6 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
     public ConfigSources {
         environment = Map.copyOf(environment);
         flags = List.copyOf(flags);
-    }
-
-    public static ConfigSources none() {
-        return new ConfigSources(Optional.empty(), Map.of(), List.of());
-    }
-
-    public ConfigSources withFlags(List<String> otherFlags) {
-        return new ConfigSources(file, environment, otherFlags);
     }
 
     /**
@@ -140,14 +133,10 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
         }
     }
 
-    private static Optional<String> nearest(String name, Iterable<String> candidates, int distanceMax) {
-        List<String> close = new ArrayList<>();
-        candidates.forEach(candidate -> {
-            if (distance(name, candidate) <= distanceMax) {
-                close.add(candidate);
-            }
-        });
-        return close.stream().min(Comparator.comparingInt((String candidate) -> distance(name, candidate)));
+    private static Optional<String> nearest(String name, Set<String> candidates, int distanceMax) {
+        return candidates.stream()
+                .filter(candidate -> distance(name, candidate) <= distanceMax)
+                .min(Comparator.comparingInt((String candidate) -> distance(name, candidate)));
     }
 
     /** Levenshtein's edit distance, ignoring case. */

@@ -1,5 +1,9 @@
 package io.argosy.server.config;
 
+import io.argosy.wire.tls.Encryption;
+import io.argosy.wire.tls.PeerFiles;
+import io.argosy.wire.tls.PemFiles;
+import io.argosy.wire.tls.TlsUse;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,29 +55,36 @@ public final class ServerKeys {
             "127.0.0.1",
             "Listen address for /metrics, /livez and /readyz, which have no authentication");
 
+    public static final ConfigKey<TlsUse> CLIENT_TLS = ConfigKey.of(
+            "client.tls",
+            ValueType.oneOf(TlsUse.class),
+            TlsUse.PREFERRED,
+            "TLS on the client port: 'preferred' also accepts plaintext, and 'required' rejects it");
+
+    public static final ConfigKey<TlsUse> PEER_TLS = ConfigKey.of(
+            "peer.tls",
+            ValueType.oneOf(TlsUse.class),
+            TlsUse.REQUIRED,
+            "Servers always use TLS with each other. If peer.tlsAuthority is set, 'preferred' also accepts"
+                    + " self-generated certificates, for use during a migration");
+
     private ServerKeys() {}
+
+    /** Returns the TLS settings that the keys of this class describe. */
+    public static Encryption encryption(Config config) {
+        Optional<Path> authority = config.get(PEER_TLS_AUTHORITY);
+        return new Encryption(
+                PemFiles.of(config.get(CLIENT_TLS_CERTIFICATE), config.get(CLIENT_TLS_KEY)),
+                config.get(CLIENT_TLS_USERS),
+                config.get(CLIENT_TLS),
+                // peer.tls applies only if a CA is configured.
+                authority.isEmpty() ? TlsUse.REQUIRED : config.get(PEER_TLS),
+                PemFiles.of(config.get(PEER_TLS_CERTIFICATE), config.get(PEER_TLS_KEY))
+                        .flatMap(own -> authority.map(ca -> new PeerFiles(own, ca))));
+    }
 
     private static ConfigKey<Optional<Path>> file(String name, String description) {
         return ConfigKey.of(name, ValueType.optional(ValueType.path()), Optional.empty(), description);
-    }
-
-    /** @param preferred the default mode, which accepts both TLS and plaintext connections */
-    public static <E extends Enum<E>> ConfigKey<E> clientTls(Class<E> uses, E preferred) {
-        return ConfigKey.of(
-                "client.tls",
-                ValueType.oneOf(uses),
-                preferred,
-                "TLS on the client port: 'preferred' also accepts plaintext, and 'required' rejects it");
-    }
-
-    /** @param required the default mode, which accepts only certificates signed by the CA, if one is configured */
-    public static <E extends Enum<E>> ConfigKey<E> peerTls(Class<E> uses, E required) {
-        return ConfigKey.of(
-                "peer.tls",
-                ValueType.oneOf(uses),
-                required,
-                "Servers always use TLS with each other. If peer.tlsAuthority is set, 'preferred' also accepts"
-                        + " self-generated certificates, for use during a migration");
     }
 
     /** Returns an error for each incomplete set of TLS keys and each port conflict. */

@@ -4,7 +4,6 @@ import java.math.BigDecimal;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -22,8 +21,12 @@ import java.util.stream.Collectors;
 /**
  * Parses, validates and formats one type of configuration value. Lists are comma-separated, and maps are lists of
  * {@code key=value}. A YAML file may use native lists and maps instead.
+ *
+ * @param allowed a human-readable description of the allowed values, such as {@code 10ms to 10s}
+ * @param reader parses a value, or throws an IllegalArgumentException that says what is wrong
+ * @param writer formats a value so that {@code reader} accepts it
  */
-public final class ValueType<T> {
+public record ValueType<T>(String name, String allowed, Function<String, T> reader, Function<T, String> writer) {
 
     private static final Pattern NUMBER_AND_UNIT = Pattern.compile("([0-9]+(?:\\.[0-9]+)?)\\s*([a-zA-Z]*)");
     private static final Map<String, Long> NANOS_BY_UNIT = units(Map.of(
@@ -42,30 +45,6 @@ public final class ValueType<T> {
     private static final Map<String, Long> BYTES_BY_UNIT =
             units(Map.of("B", 1L, "KiB", 1L << 10, "MiB", 1L << 20, "GiB", 1L << 30, "TiB", 1L << 40));
 
-    private final String name;
-    private final String allowed;
-    private final Function<String, T> reader;
-    private final Function<T, String> writer;
-
-    private ValueType(String name, String allowed, Function<String, T> reader, Function<T, String> writer) {
-        this.name = name;
-        this.allowed = allowed;
-        this.reader = reader;
-        this.writer = writer;
-    }
-
-    /**
-     * Creates a custom type.
-     *
-     * @param allowed a human-readable description of the allowed values
-     * @param reader parses a value, or throws an IllegalArgumentException that says what is wrong
-     * @param writer formats a value so that {@code reader} can parse it
-     */
-    public static <T> ValueType<T> of(
-            String name, String allowed, Function<String, T> reader, Function<T, String> writer) {
-        return new ValueType<>(name, allowed, reader, writer);
-    }
-
     /**
      * Returns a type for durations such as {@code 50ms}, {@code 1.5s} or {@code 72h}. The units are us, ms, s, m, h and
      * d.
@@ -76,9 +55,12 @@ public final class ValueType<T> {
 
     /** Returns a type for sizes such as {@code 64MiB}. The units are B, KiB, MiB, GiB and TiB. */
     public static ValueType<Long> bytes(long min, long max) {
-        return range("size", min, max, text -> readScaled(text, BYTES_BY_UNIT, "a size such as 64MiB"), v -> {
-            return writeScaled(v, BYTES_BY_UNIT);
-        });
+        return range(
+                "size",
+                min,
+                max,
+                text -> readScaled(text, BYTES_BY_UNIT, "a size such as 64MiB"),
+                v -> writeScaled(v, BYTES_BY_UNIT));
     }
 
     public static ValueType<Integer> integer(int min, int max) {
@@ -89,12 +71,10 @@ public final class ValueType<T> {
         return new ValueType<>(
                 "boolean",
                 "true or false",
-                text -> {
-                    return switch (text.toLowerCase(Locale.ROOT)) {
-                        case "true" -> true;
-                        case "false" -> false;
-                        default -> throw new IllegalArgumentException("'" + text + "' is neither true nor false");
-                    };
+                text -> switch (text.toLowerCase(Locale.ROOT)) {
+                    case "true" -> true;
+                    case "false" -> false;
+                    default -> throw new IllegalArgumentException("'" + text + "' is neither true nor false");
                 },
                 v -> Boolean.toString(v));
     }
@@ -106,12 +86,10 @@ public final class ValueType<T> {
         return new ValueType<>(
                 "choice",
                 allowed,
-                text -> {
-                    return constants.stream()
-                            .filter(constant -> lowerCase(constant).equals(text))
-                            .findFirst()
-                            .orElseThrow(() -> new IllegalArgumentException("'" + text + "' is not one of them"));
-                },
+                text -> constants.stream()
+                        .filter(constant -> lowerCase(constant).equals(text))
+                        .findFirst()
+                        .orElseThrow(() -> new IllegalArgumentException("'" + text + "' is not one of them")),
                 ValueType::lowerCase);
     }
 
@@ -127,11 +105,6 @@ public final class ValueType<T> {
                     return text;
                 },
                 v -> v);
-    }
-
-    /** Returns a type that accepts any text. */
-    public static ValueType<String> text(String allowed) {
-        return new ValueType<>("text", allowed, text -> text, v -> v);
     }
 
     public static ValueType<Path> path() {
@@ -160,13 +133,7 @@ public final class ValueType<T> {
         return new ValueType<>(
                 "list of " + element.name,
                 element.allowed + ", ...",
-                text -> {
-                    List<T> values = new ArrayList<>();
-                    for (String part : parts(text)) {
-                        values.add(element.read(part));
-                    }
-                    return List.copyOf(values);
-                },
+                text -> parts(text).stream().map(element::read).toList(),
                 values -> values.stream().map(element::write).collect(Collectors.joining(",")));
     }
 
@@ -197,15 +164,6 @@ public final class ValueType<T> {
     /** Returns the shortest text that {@link #read} parses to the given value. */
     public String write(T value) {
         return writer.apply(value);
-    }
-
-    public String name() {
-        return name;
-    }
-
-    /** Returns a human-readable description of the allowed values, such as {@code 10ms to 10s}. */
-    public String allowed() {
-        return allowed;
     }
 
     private static <T extends Comparable<? super T>> ValueType<T> range(

@@ -46,16 +46,6 @@ interface Descriptors {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
             return counted(system::getOpenFileDescriptorCount, system::getMaxFileDescriptorCount);
         }
-        return new Descriptors() {
-            @Override
-            public long open() {
-                return 0;
-            }
-
-            @Override
-            public long max() {
-                return Integer.MAX_VALUE;
-            }
-        };
+        return counted(() -> 0, () -> Integer.MAX_VALUE);
     }
 }

@@ -1,5 +1,6 @@
 package io.argosy.server.listener;
 
+import io.argosy.wire.protocol.ClientHeaders;
 import io.grpc.Context;
 import io.grpc.Decompressor;
 import io.grpc.DecompressorRegistry;
@@ -23,8 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class GzipRequests extends ServerStreamTracer.Factory implements Decompressor {
 
     private static final String GZIP = "gzip";
-    private static final Metadata.Key<String> ENCODING =
-            Metadata.Key.of("grpc-encoding", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Metadata.Key<String> ENCODING = ClientHeaders.key("grpc-encoding");
     private static final Context.Key<CallerSlot> SLOT = Context.key("argosy-gzip-caller");
     private static final ServerStreamTracer UNCOMPRESSED = new ServerStreamTracer() {};
 

@@ -1,13 +1,13 @@
 package io.argosy.server.ops;
 
 import com.sun.net.httpserver.HttpServer;
+import io.argosy.wire.grpc.DaemonThreads;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /** Creates JDK HTTP servers with limits on connections and threads. */
 public final class HttpServers {
@@ -39,14 +39,15 @@ public final class HttpServers {
     public static HttpServer bind(InetSocketAddress listen, String name) throws IOException {
         LIMITS.forEach((key, value) -> System.getProperties().putIfAbsent(key, Integer.toString(value)));
         HttpServer http = HttpServer.create(listen, 0);
-        AtomicInteger number = new AtomicInteger();
+
         // Allow one thread per connection, so that a slow client does not block the others.
         http.setExecutor(new ThreadPoolExecutor(
-                0, CONNECTIONS_MAX, SILENT_SECONDS_MAX, TimeUnit.SECONDS, new SynchronousQueue<>(), task -> {
-                    Thread thread = new Thread(task, name + "-" + number.incrementAndGet());
-                    thread.setDaemon(true);
-                    return thread;
-                }));
+                0,
+                CONNECTIONS_MAX,
+                SILENT_SECONDS_MAX,
+                TimeUnit.SECONDS,
+                new SynchronousQueue<>(),
+                DaemonThreads.numbered(name)));
         return http;
     }
 }

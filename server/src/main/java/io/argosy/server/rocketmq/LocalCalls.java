@@ -1,6 +1,7 @@
 package io.argosy.server.rocketmq;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
 import io.argosy.proto.v2.Broker;
 import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Code;
@@ -76,8 +77,7 @@ public final class LocalCalls {
         if (refusal.isPresent()) {
             if (call.headers().python()
                     && !call.headers().userAgent().isEmpty()) { // Remoting clients send no user agent.
-                call.next(routeBack(request, call.namespace()).toByteString());
-                call.complete();
+                respond(call, routeBack(request, call.namespace()));
             } else {
                 call.answer(refusal.get());
             }
@@ -86,11 +86,9 @@ public final class LocalCalls {
         if (hasNoMemory(call)) {
             return;
         }
-        routes.whenFresh(request.getTopic(), () -> {
-            call.next(routes.queryRoute(request.getTopic(), call.namespace(), caller(call))
-                    .toByteString());
-            call.complete();
-        });
+        routes.whenFresh(
+                request.getTopic(),
+                () -> respond(call, routes.queryRoute(request.getTopic(), call.namespace(), caller(call))));
     }
 
     /**
@@ -128,11 +126,9 @@ public final class LocalCalls {
                                 List.of(request.getTopic().getName()),
                                 List.of()))
                 && !hasNoMemory(call)) {
-            routes.whenFresh(request.getTopic(), () -> {
-                call.next(routes.queryAssignment(request.getTopic(), call.namespace(), caller(call))
-                        .toByteString());
-                call.complete();
-            });
+            routes.whenFresh(
+                    request.getTopic(),
+                    () -> respond(call, routes.queryAssignment(request.getTopic(), call.namespace(), caller(call))));
         }
     }
 
@@ -167,8 +163,7 @@ public final class LocalCalls {
             }
             telemetry.seen(call.headers(), kind.get(), consumer ? group : "");
         }
-        call.next(HeartbeatResponse.newBuilder().setStatus(Statuses.OK).build().toByteString());
-        call.complete();
+        respond(call, HeartbeatResponse.newBuilder().setStatus(Statuses.OK).build());
     }
 
     private void notifyClientTermination(IncomingCall call) throws InvalidProtocolBufferException {
@@ -178,11 +173,11 @@ public final class LocalCalls {
             return;
         }
         telemetry.gone(call.headers());
-        call.next(NotifyClientTerminationResponse.newBuilder()
-                .setStatus(Statuses.OK)
-                .build()
-                .toByteString());
-        call.complete();
+        respond(
+                call,
+                NotifyClientTerminationResponse.newBuilder()
+                        .setStatus(Statuses.OK)
+                        .build());
     }
 
     /** Rejects the call and returns true if the client lacks permission for the claimed access. */
@@ -196,5 +191,10 @@ public final class LocalCalls {
         return call.headers().argosy()
                 ? Caller.ARGOSY
                 : Caller.of(call.headers().language(), call.headers().node(), call.encrypted());
+    }
+
+    private static void respond(IncomingCall call, Message response) {
+        call.next(response.toByteString());
+        call.complete();
     }
 }

@@ -1,5 +1,6 @@
 package io.argosy.server.session;
 
+import io.argosy.wire.protocol.ClientHeaders;
 import io.grpc.Metadata;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -16,9 +17,6 @@ final class AccessKeys {
     /** The number of reported clients to remember. A client that has been evicted is reported again. */
     private static final int CLIENTS_MAX = 10_000;
 
-    private static final Metadata.Key<String> AUTHORIZATION =
-            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
-
     /** Matches a nonempty access key. The Python client sends a signature even when it has no key. */
     private static final Pattern WITH_KEY = Pattern.compile("Credential=[^,/\\s]");
 
@@ -31,7 +29,7 @@ final class AccessKeys {
 
     /** Returns whether the client sends an access key and has not been reported yet. */
     boolean isNews(String clientId, Metadata headers) {
-        String signed = headers.get(AUTHORIZATION);
+        String signed = headers.get(ClientHeaders.AUTHORIZATION);
         return signed != null && WITH_KEY.matcher(signed).find() && named.add(clientId);
     }
 }

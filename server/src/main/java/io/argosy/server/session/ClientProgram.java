@@ -1,5 +1,6 @@
 package io.argosy.server.session;
 
+import io.argosy.wire.name.Addresses;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
@@ -25,7 +26,7 @@ public record ClientProgram(String language, String version, String address, Str
         String version = headers.argosy() ? headers.userAgent().split(" ", 2)[0] : headers.clientVersion();
         String address =
                 !headers.passedOn() && connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress from
-                        ? text(from)
+                        ? Addresses.text(from.getAddress().getHostAddress(), from.getPort())
                         : "";
         return new ClientProgram(
                 headers.node() ? "NODEJS" : brief(headers.language()), brief(version), address, brief(namespace));
@@ -34,11 +35,6 @@ public record ClientProgram(String language, String version, String address, Str
     /** Returns whether this is the Argosy Java client. */
     public boolean isArgosy() {
         return version.startsWith("argosy-client/");
-    }
-
-    private static String text(InetSocketAddress address) {
-        String host = address.getAddress().getHostAddress();
-        return (host.contains(":") ? "[" + host + "]" : host) + ":" + address.getPort();
     }
 
     private static String brief(String text) {

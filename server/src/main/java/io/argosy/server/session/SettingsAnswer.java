@@ -1,6 +1,5 @@
 package io.argosy.server.session;
 
-import com.google.protobuf.Duration;
 import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.CustomizedBackoff;
@@ -16,6 +15,7 @@ import io.argosy.proto.v2.SubscriptionEntry;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.protocol.LargeReceives;
+import io.argosy.wire.protocol.ProtoTimes;
 import io.argosy.wire.protocol.Statuses;
 import java.util.Optional;
 import java.util.function.Function;
@@ -114,13 +114,13 @@ public final class SettingsAnswer {
                 .setFifo(false)
                 .setReceiveBatchSize(
                         LargeReceives.isOfferedTo(client) ? LargeReceives.ANNOUNCED_BATCH_SIZE : own.receiveBatchSize())
-                .setLongPollingTimeout(duration(own.longPolling()));
+                .setLongPollingTimeout(ProtoTimes.toProto(own.longPolling()));
         RetryPolicy.Builder backoff = RetryPolicy.newBuilder().setMaxAttempts(own.deliveryAttempts());
         if (client.node()) {
             backoff.setExponentialBackoff(exponential(own.nodeRedelivery()));
         } else {
             CustomizedBackoff.Builder delays = CustomizedBackoff.newBuilder();
-            own.redeliveryDelays().forEach(delay -> delays.addNext(duration(delay)));
+            own.redeliveryDelays().forEach(delay -> delays.addNext(ProtoTimes.toProto(delay)));
             backoff.setCustomizedBackoff(delays);
         }
         return accepted(sent.toBuilder().setSubscription(subscription).setBackoffPolicy(backoff));
@@ -150,16 +150,9 @@ public final class SettingsAnswer {
 
     private static ExponentialBackoff exponential(SettingsPolicy.Exponential backoff) {
         return ExponentialBackoff.newBuilder()
-                .setInitial(duration(backoff.initial()))
-                .setMax(duration(backoff.max()))
+                .setInitial(ProtoTimes.toProto(backoff.initial()))
+                .setMax(ProtoTimes.toProto(backoff.max()))
                 .setMultiplier(backoff.multiplier())
-                .build();
-    }
-
-    private static Duration duration(java.time.Duration duration) {
-        return Duration.newBuilder()
-                .setSeconds(duration.toSeconds())
-                .setNanos(duration.toNanosPart())
                 .build();
     }
 }

@@ -110,8 +110,7 @@ final class ConfigTest {
         assertThat(file.load(KEYS).get(HEARTBEAT)).isEqualTo(Duration.ofMillis(60));
         assertThat(environment.load(KEYS).get(HEARTBEAT)).isEqualTo(Duration.ofMillis(70));
         assertThat(environment.load(KEYS).origin(HEARTBEAT)).isEqualTo("ARGOSY_RAFT_HEARTBEAT");
-        assertThat(environment
-                        .withFlags(List.of("raft.heartbeat=80ms"))
+        assertThat(new ConfigSources(file.file(), environment.environment(), List.of("raft.heartbeat=80ms"))
                         .load(KEYS)
                         .get(HEARTBEAT))
                 .isEqualTo(Duration.ofMillis(80));

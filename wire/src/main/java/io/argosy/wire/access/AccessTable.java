@@ -187,12 +187,7 @@ public final class AccessTable {
             return Identity.invalid(SignedDate.UNREADABLE);
         }
         String user = signature.get().accessKey();
-        Account account = accounts.get(user);
-        if (account == null
-                || !hasSigned(user, account, secret -> signature.get().isBy(secret, signed))) {
-            return unknown(user);
-        }
-        return account.disabled ? Identity.invalid("user '" + user + "' is disabled") : Identity.of(user);
+        return signedBy(user, secret -> signature.get().isBy(secret, signed));
     }
 
     /**
@@ -248,11 +243,15 @@ public final class AccessTable {
      * @param signature the Base64-encoded HMAC-SHA1 of the signed bytes
      */
     public Identity identify(String accessKey, byte[] signed, String signature) {
-        Account account = accounts.get(accessKey);
-        if (account == null || !hasSigned(accessKey, account, secret -> Signature.isBy(secret, signed, signature))) {
-            return unknown(accessKey);
+        return signedBy(accessKey, secret -> Signature.isBy(secret, signed, signature));
+    }
+
+    private Identity signedBy(String user, Predicate<byte[]> isBy) {
+        Account account = accounts.get(user);
+        if (account == null || !hasSigned(user, account, isBy)) {
+            return unknown(user);
         }
-        return account.disabled ? Identity.invalid("user '" + accessKey + "' is disabled") : Identity.of(accessKey);
+        return account.disabled ? Identity.invalid("user '" + user + "' is disabled") : Identity.of(user);
     }
 
     /**

@@ -5,6 +5,7 @@ import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShownName;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A permission to perform an action on the cluster, on one topic or consumer group, or on all whose names share a
@@ -41,12 +42,7 @@ public record Right(Action action, Resource resource, String name, boolean prefi
 
         /** Converts a protobuf value. Returns empty for an action that only a newer version knows. */
         public static Optional<Action> of(GrantedAction told) {
-            for (Action action : values()) {
-                if (action.told == told) {
-                    return Optional.of(action);
-                }
-            }
-            return Optional.empty();
+            return Stream.of(values()).filter(action -> action.told == told).findFirst();
         }
     }
 

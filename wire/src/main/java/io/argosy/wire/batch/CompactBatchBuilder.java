@@ -263,32 +263,14 @@ public final class CompactBatchBuilder {
         return new Sealed(head.bytes, stored, storedBytes);
     }
 
-    /** An encoded batch. The head and the bodies are separate arrays, which avoids copying the bodies. */
-    public static final class Sealed {
-
-        private final byte[] head;
-        private final byte[] bodies;
-        private final int bodiesBytes;
-
-        Sealed(byte[] head, byte[] bodies, int bodiesBytes) {
-            this.head = head;
-            this.bodies = bodies;
-            this.bodiesBytes = bodiesBytes;
-        }
-
-        /** Returns the header and the meta section, without copying. */
-        public byte[] head() {
-            return head;
-        }
-
-        /** Returns the array that starts with the possibly compressed bodies, without copying. */
-        public byte[] bodies() {
-            return bodies;
-        }
-
-        public int bodiesBytes() {
-            return bodiesBytes;
-        }
+    /**
+     * An encoded batch. The head and the bodies are separate arrays, which avoids copying the bodies.
+     *
+     * @param head the header and the meta section
+     * @param bodies an array that starts with the possibly compressed bodies
+     */
+    @SuppressWarnings("ArrayRecordComponent") // The arrays are not copied, and instances are never compared.
+    public record Sealed(byte[] head, byte[] bodies, int bodiesBytes) {
 
         public int sizeBytes() {
             return head.length + bodiesBytes;

@@ -9,45 +9,19 @@ import java.util.List;
 /**
  * A {@code ProduceRequest} as the broker decodes it. The batches stay in the request's byte array, which the receiver
  * owns.
+ *
+ * @param bytes the whole encoded request
+ * @param correlation the correlation ID of the first batch; the other batches have consecutive IDs
+ * @param batches the batches in the order in which they must be stored
  */
-public final class BatchIn {
+@SuppressWarnings("ArrayRecordComponent") // The request is not copied, and instances are never compared.
+public record BatchIn(byte[] bytes, long correlation, String topic, List<Place> batches) {
 
     /** The maximum number of batches in one request. */
     public static final int BATCHES_MAX = 1024;
 
-    private final byte[] bytes;
-    private final long correlation;
-    private final String topic;
-    private final List<Place> batches;
-
     /** The position and size of a batch in {@link #bytes}. */
     public record Place(int at, int sizeBytes) {}
-
-    private BatchIn(byte[] bytes, long correlation, String topic, List<Place> batches) {
-        this.bytes = bytes;
-        this.correlation = correlation;
-        this.topic = topic;
-        this.batches = batches;
-    }
-
-    /** Returns the correlation ID of the first batch. The other batches have consecutive IDs. */
-    public long correlation() {
-        return correlation;
-    }
-
-    public String topic() {
-        return topic;
-    }
-
-    /** Returns the whole encoded request, without copying. */
-    public byte[] bytes() {
-        return bytes;
-    }
-
-    /** Returns the batches in the order in which they must be stored. */
-    public List<Place> batches() {
-        return batches;
-    }
 
     static BatchIn read(byte[] bytes) throws IOException {
         CodedInputStream in = CodedInputStream.newInstance(bytes);

@@ -10,7 +10,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import java.io.IOException;
 import java.io.InputStream;
@@ -59,13 +58,7 @@ public final class FieldLimit {
     public static ServerServiceDefinition applyTo(ServerServiceDefinition service) {
         List<? extends ServerMethodDefinition<?, ?>> methods =
                 service.getMethods().stream().map(method -> applyTo(method)).toList();
-        ServiceDescriptor.Builder descriptor = ServiceDescriptor.newBuilder(
-                        service.getServiceDescriptor().getName())
-                .setSchemaDescriptor(service.getServiceDescriptor().getSchemaDescriptor());
-        methods.forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
-        ServerServiceDefinition.Builder limited = ServerServiceDefinition.builder(descriptor.build());
-        methods.forEach(limited::addMethod);
-        return limited.build();
+        return Rebinding.withMethods(service, methods);
     }
 
     private static <Q, A> ServerMethodDefinition<Q, A> applyTo(ServerMethodDefinition<Q, A> method) {

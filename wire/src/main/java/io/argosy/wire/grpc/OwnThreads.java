@@ -16,8 +16,6 @@ import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,14 +51,7 @@ public final class OwnThreads implements ServerInterceptor, AutoCloseable {
     public OwnThreads(String name, int count, int waitingMax) {
         this.waitingMax = waitingMax;
         this.share = Math.max(1, count / 2);
-        AtomicInteger number = new AtomicInteger();
-        threads = new ThreadPoolExecutor(
-                count, count, IDLE_SECONDS, TimeUnit.SECONDS, new ArrayBlockingQueue<>(waitingMax), task -> {
-                    Thread thread = new Thread(task, name + "-" + number.incrementAndGet());
-                    thread.setDaemon(true);
-                    return thread;
-                });
-        threads.allowCoreThreadTimeOut(true);
+        threads = DaemonThreads.pool(name, count, IDLE_SECONDS, new ArrayBlockingQueue<>(waitingMax));
         refusal = count + " calls are in flight and " + waitingMax + (waitingMax == 1 ? " waits" : " wait")
                 + ": nothing was done, try again in a moment";
     }

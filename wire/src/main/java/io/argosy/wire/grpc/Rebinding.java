@@ -9,6 +9,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
+import java.util.List;
 import java.util.Map;
 
 /** Replaces the marshallers of generated gRPC methods and services. The wire format does not change. */
@@ -47,9 +48,6 @@ public final class Rebinding {
     public static ServerServiceDefinition withRawMethods(
             ServerServiceDefinition service,
             Map<MethodDescriptor<?, ?>, ServerCallHandler<ByteString, ByteString>> rawHandlers) {
-        ServiceDescriptor.Builder descriptor = ServiceDescriptor.newBuilder(
-                        service.getServiceDescriptor().getName())
-                .setSchemaDescriptor(service.getServiceDescriptor().getSchemaDescriptor());
         var methods = service.getMethods().stream()
                 .map(method -> rawHandlers.containsKey(method.getMethodDescriptor())
                         ? ServerMethodDefinition.create(
@@ -62,6 +60,15 @@ public final class Rebinding {
                         + service.getServiceDescriptor().getName());
             }
         }
+        return withMethods(service, methods);
+    }
+
+    /** Returns a service with the name and schema of {@code service} and the given methods. */
+    static ServerServiceDefinition withMethods(
+            ServerServiceDefinition service, List<? extends ServerMethodDefinition<?, ?>> methods) {
+        ServiceDescriptor original = service.getServiceDescriptor();
+        ServiceDescriptor.Builder descriptor =
+                ServiceDescriptor.newBuilder(original.getName()).setSchemaDescriptor(original.getSchemaDescriptor());
         methods.forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
         ServerServiceDefinition.Builder rebound = ServerServiceDefinition.builder(descriptor.build());
         methods.forEach(rebound::addMethod);

@@ -43,14 +43,14 @@ public record ClientHeaders(
      */
     public static final int CLIENT_ID_CHARS_MAX = 512;
 
-    private static final Metadata.Key<String> CLIENT_ID = key("x-mq-client-id");
-    private static final Metadata.Key<String> LANGUAGE = key("x-mq-language");
-    private static final Metadata.Key<String> CLIENT_VERSION = key("x-mq-client-version");
-    private static final Metadata.Key<String> NAMESPACE = key("x-mq-namespace");
+    public static final Metadata.Key<String> CLIENT_ID = key("x-mq-client-id");
+    public static final Metadata.Key<String> LANGUAGE = key("x-mq-language");
+    public static final Metadata.Key<String> CLIENT_VERSION = key("x-mq-client-version");
+    public static final Metadata.Key<String> NAMESPACE = key("x-mq-namespace");
     private static final Metadata.Key<String> USER_AGENT = key("user-agent");
     private static final Metadata.Key<String> REQUEST_ID = key("x-mq-request-id");
-    private static final Metadata.Key<String> AUTHORIZATION = key("authorization");
-    private static final Metadata.Key<String> DATE_TIME = key("x-mq-date-time");
+    public static final Metadata.Key<String> AUTHORIZATION = key("authorization");
+    public static final Metadata.Key<String> DATE_TIME = key("x-mq-date-time");
     /**
      * The user named by the client's certificate. The listener sets this header and discards any value from the client.
      */
@@ -185,7 +185,8 @@ public record ClientHeaders(
         return value == null ? 0 : value;
     }
 
-    private static Metadata.Key<String> key(String name) {
+    /** Returns the key of a header whose value is ASCII text. */
+    public static Metadata.Key<String> key(String name) {
         return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
     }
 }

@@ -3,7 +3,6 @@ package io.argosy.wire.protocol;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import com.google.protobuf.Timestamp;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.ClassicGrpc;
 import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
@@ -132,8 +131,7 @@ public final class ClientMethod {
 
     private static ByteString delivered(Instant now) {
         return ReceiveMessageResponse.newBuilder()
-                .setDeliveryTimestamp(
-                        Timestamp.newBuilder().setSeconds(now.getEpochSecond()).setNanos(now.getNano()))
+                .setDeliveryTimestamp(ProtoTimes.toProto(now))
                 .build()
                 .toByteString();
     }

@@ -64,7 +64,8 @@ public final class ClusterView extends ClusterGrpc.ClusterImplBase {
         return view;
     }
 
-    private static ByteString bytes(UUID uuid) {
+    /** Encodes a UUID as 16 bytes, most significant first. */
+    public static ByteString bytes(UUID uuid) {
         ByteBuffer buffer = ByteBuffer.allocate(2 * Long.BYTES);
         buffer.putLong(uuid.getMostSignificantBits()).putLong(uuid.getLeastSignificantBits());
         return ByteString.copyFrom(buffer.flip());

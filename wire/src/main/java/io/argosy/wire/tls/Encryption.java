@@ -28,27 +28,6 @@ public record Encryption(
 
     public static final Encryption DEFAULT = new Encryption(Optional.empty(), TlsUse.REQUIRED);
 
-    /**
-     * Creates the settings from configuration values.
-     *
-     * @param own the certificate to present to other servers, used only if {@code authority} is set
-     * @param peers the policy for peers, used only if {@code authority} is set
-     */
-    public static Encryption of(
-            Optional<PemFiles> files,
-            Optional<Path> users,
-            TlsUse clients,
-            Optional<PemFiles> own,
-            Optional<Path> authority,
-            TlsUse peers) {
-        return new Encryption(
-                files,
-                users,
-                clients,
-                authority.isEmpty() ? TlsUse.REQUIRED : peers,
-                own.flatMap(shown -> authority.map(all -> new PeerFiles(shown, all))));
-    }
-
     /** Creates settings that use self-signed cluster certificates between servers. */
     public Encryption(Optional<PemFiles> files, Optional<Path> authority, TlsUse clients, TlsUse peers) {
         this(files, authority, clients, peers, Optional.empty());

@@ -1,0 +1,34 @@
+package io.argosy.wire.grpc;
+
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** Creates threads that do not keep the JVM running. */
+public final class DaemonThreads {
+    private DaemonThreads() {}
+
+    /** Returns a factory whose threads all have the given name. */
+    public static ThreadFactory named(String name) {
+        return task -> {
+            Thread thread = new Thread(task, name);
+            thread.setDaemon(true);
+            return thread;
+        };
+    }
+
+    /** Returns a factory whose threads are named {@code prefix-1}, {@code prefix-2} and so on. */
+    public static ThreadFactory numbered(String prefix) {
+        AtomicInteger number = new AtomicInteger();
+        return task -> named(prefix + "-" + number.incrementAndGet()).newThread(task);
+    }
+
+    /** Returns a pool of up to {@code size} numbered threads, which start on demand and end when they are idle. */
+    public static ThreadPoolExecutor pool(String prefix, int size, long idleSeconds, BlockingQueue<Runnable> queue) {
+        var pool = new ThreadPoolExecutor(size, size, idleSeconds, TimeUnit.SECONDS, queue, numbered(prefix));
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
+    }
+}
