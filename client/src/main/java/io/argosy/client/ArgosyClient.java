@@ -8,10 +8,9 @@ import io.argosy.client.internal.ClientSettings.AccessKey;
 import io.argosy.client.internal.ClusterLink;
 import io.argosy.client.internal.HostName;
 import io.argosy.client.internal.HostPort;
-import io.argosy.client.internal.Queue;
 import io.argosy.client.internal.Route;
 import io.argosy.client.internal.Surroundings;
-import io.argosy.proto.v1.DescribeClusterResponse;
+import io.argosy.client.internal.send.Partition;
 import io.argosy.wire.access.UserSecretFile;
 import io.argosy.wire.tls.PemFiles;
 import java.io.IOException;
@@ -110,7 +109,7 @@ public final class ArgosyClient implements AutoCloseable {
      */
     public List<QueueRef> queues(String topic) {
         return route(topic, settings.requestTimeout()).queues().stream()
-                .map(ArgosyClient::ref)
+                .map(Partition::ref)
                 .toList();
     }
 
@@ -122,8 +121,7 @@ public final class ArgosyClient implements AutoCloseable {
 
     /** Like {@link #describeCluster()}, with a total timeout that is divided among the servers that are tried. */
     public ClusterDescription describeCluster(Duration timeout) {
-        DescribeClusterResponse answer = await(link.describeCluster(timeout));
-        return ClusterDescription.of(answer);
+        return ClusterDescription.of(await(link.describeCluster(timeout)));
     }
 
     /** Closes the producers and consumers created from this client, and then the connections. */
@@ -205,10 +203,6 @@ public final class ArgosyClient implements AutoCloseable {
         return await(link.route(topic, timeout));
     }
 
-    static QueueRef ref(Queue queue) {
-        return new QueueRef(queue.topic(), queue.group(), queue.queueId());
-    }
-
     /** Blocks until the future completes. Must not be called on a network thread, which has to deliver the response. */
     static <T> T await(CompletableFuture<T> future) {
         Callbacks.refuseToBlock();
@@ -254,7 +248,7 @@ public final class ArgosyClient implements AutoCloseable {
 
         /** Sets the access key with which all requests are signed. By default, requests are not signed. */
         public Builder accessKey(String accessKeyId, String secretKey) {
-            accessKey = Optional.of(new AccessKey(accessKeyId, secretKey, Optional.empty()));
+            accessKey = Optional.of(new AccessKey(accessKeyId, secretKey));
             return this;
         }
 

@@ -148,14 +148,13 @@ public class ArgosyException extends RuntimeException {
     }
 
     static ArgosyException of(CallFailure failure) {
-        ArgosyException exception = switch (failure.kind()) {
+        return switch (failure.kind()) {
             case NOT_REACHABLE -> new NotReachable(failure.getMessage());
             case REFUSED -> new Refused(failure.getMessage(), failure.code());
             case BUSY -> new Busy(failure.getMessage(), failure.code());
             case UNKNOWN_OUTCOME -> new UnknownOutcome(failure.getMessage(), failure.code());
             case CLOSED -> new Closed(failure.getMessage());
         };
-        return exception;
     }
 
     /** Unwraps the failure of a future and converts it to the exception that the application sees. */

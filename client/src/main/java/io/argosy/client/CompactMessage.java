@@ -5,7 +5,6 @@ import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactCursor;
-import io.argosy.wire.batch.MessageIds;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -52,8 +51,7 @@ final class CompactMessage extends ReceivedMessage {
 
     @Override
     public String messageId() {
-        CompactBatch batch = shared.batch;
-        return MessageIds.text(batch.producer(), batch.idSeconds(), batch.idCounter() + ordinal);
+        return shared.batch.messageId(ordinal);
     }
 
     @Override

@@ -3,11 +3,9 @@ package io.argosy.client;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.ClientIdentity;
 import io.argosy.client.internal.ClusterLink;
-import io.argosy.client.internal.Futures;
 import io.argosy.client.internal.Queue;
 import io.argosy.client.internal.Reply;
 import io.argosy.client.internal.ServerStream;
-import io.argosy.client.internal.Sessions;
 import io.argosy.client.internal.StatusCodes;
 import io.argosy.client.internal.Target;
 import io.argosy.proto.v1.CallsGrpc;
@@ -27,6 +25,7 @@ import io.argosy.proto.v2.Status;
 import io.argosy.wire.grpc.Rebinding;
 import io.argosy.wire.protocol.FailureText;
 import io.argosy.wire.protocol.LeaseRenewal;
+import io.argosy.wire.protocol.ProtoTimes;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -90,19 +89,17 @@ final class ConsumerCalls {
     /** Starts a receive request. The reply gets the messages, or an empty list if none arrived in time. */
     Optional<ServerStream<ReceiveMessageRequest, ReceiveMessageResponse>> receive(
             Receive receive, Reply<List<ReceivedMessage>> reply) {
-        MessageQueue queue =
-                new Queue(receive.topic, receive.brokerGroup, ANY_QUEUE, true, false).toProto(identity.namespace());
+        MessageQueue queue = Queue.toProto(identity.namespace(), receive.topic, receive.brokerGroup, ANY_QUEUE);
         ReceiveMessageRequest.Builder request = ReceiveMessageRequest.newBuilder()
                 .setGroup(Queue.resource(identity.namespace(), group))
                 .setMessageQueue(queue)
                 .setFilterExpression(receive.filter.toProto())
                 .setBatchSize(receive.messagesMax)
                 .setAutoRenew(receive.invisible.isEmpty())
-                .setLongPollingTimeout(Sessions.protoDuration(receive.longPolling))
+                .setLongPollingTimeout(ProtoTimes.toProto(receive.longPolling))
                 .setAttemptId(receive.attemptId);
         receive.invisible.ifPresentOrElse(
-                time -> request.setInvisibleDuration(Sessions.protoDuration(time)),
-                () -> LeaseRenewal.announce(request));
+                time -> request.setInvisibleDuration(ProtoTimes.toProto(time)), () -> LeaseRenewal.announce(request));
         String what = "receiving from topic " + receive.topic + " for group " + group;
         return ServerStream.start(
                 link,
@@ -112,17 +109,7 @@ final class ConsumerCalls {
                 identity,
                 what,
                 receive.longPolling.plus(link.settings().requestTimeout()),
-                new Reply<>() {
-                    @Override
-                    public void answered(List<ReceiveMessageResponse> parts) {
-                        unpack(receive, what, parts, reply);
-                    }
-
-                    @Override
-                    public void failed(CallFailure failure) {
-                        reply.failed(failure);
-                    }
-                });
+                Reply.of(parts -> unpack(receive, what, parts, reply), reply::failed));
     }
 
     private static void unpack(
@@ -165,7 +152,7 @@ final class ConsumerCalls {
                 acknowledging(messages),
                 link.nanoTime() + timeout.toNanos(),
                 AckMessageResponse::getStatus,
-                Futures.into(result));
+                Reply.of(result::complete, result::completeExceptionally));
         return result;
     }
 
@@ -236,7 +223,7 @@ final class ConsumerCalls {
                 .setTopic(Queue.resource(identity.namespace(), message.place.topic))
                 .setReceiptHandle(message.receiptHandle())
                 .setMessageId(message.messageId())
-                .setInvisibleDuration(Sessions.protoDuration(invisible));
+                .setInvisibleDuration(ProtoTimes.toProto(invisible));
         FailureText.into(request, failure);
         return link.ask(
                 new Target.Group(message.place.brokerGroup),

@@ -1,19 +1,14 @@
 package io.argosy.client;
 
-import com.google.protobuf.Timestamp;
 import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.SystemProperties;
-import java.nio.ByteBuffer;
+import io.argosy.wire.protocol.ProtoTimes;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /** A received message that is backed by a complete RocketMQ protobuf message from a server. */
-final class DeliveredMessage extends ReceivedMessage {
+final class DeliveredMessage extends ProtobufMessage {
 
     private final Message message;
-    private final SystemProperties system;
     private volatile String receiptHandle;
 
     DeliveredMessage(Message message, String brokerGroup) {
@@ -24,69 +19,33 @@ final class DeliveredMessage extends ReceivedMessage {
                         message.getSystemProperties().getQueueId()),
                 message.getSystemProperties().getQueueOffset());
         this.message = message;
-        this.system = message.getSystemProperties();
-        this.receiptHandle = system.getReceiptHandle();
-    }
-
-    @Override
-    public String messageId() {
-        return system.getMessageId();
-    }
-
-    @Override
-    public ByteBuffer bodyBuffer() {
-        return message.getBody().asReadOnlyByteBuffer().slice();
-    }
-
-    @Override
-    public int bodySizeBytes() {
-        return message.getBody().size();
-    }
-
-    @Override
-    public Optional<String> tag() {
-        return system.hasTag() ? Optional.of(system.getTag()) : Optional.empty();
-    }
-
-    @Override
-    public List<String> keys() {
-        return system.getKeysList();
-    }
-
-    @Override
-    public Map<String, String> properties() {
-        return message.getUserPropertiesMap();
+        this.receiptHandle = message.getSystemProperties().getReceiptHandle();
     }
 
     /** Prefers the trace context field, which the RocketMQ gRPC client for C++ uses instead of a property. */
     @Override
     Map<String, String> trace() {
-        return system.getTraceContext().isEmpty() ? properties() : Map.of("traceparent", system.getTraceContext());
-    }
-
-    @Override
-    public Optional<String> messageGroup() {
-        return system.hasMessageGroup() ? Optional.of(system.getMessageGroup()) : Optional.empty();
+        return system().getTraceContext().isEmpty() ? properties() : Map.of("traceparent", system().getTraceContext());
     }
 
     @Override
     public Instant bornAt() {
-        return instant(system.getBornTimestamp());
+        return ProtoTimes.toJava(system().getBornTimestamp());
     }
 
     @Override
     public Instant storedAt() {
-        return instant(system.getStoreTimestamp());
+        return ProtoTimes.toJava(system().getStoreTimestamp());
     }
 
     @Override
-    public String bornHost() {
-        return system.getBornHost();
+    Message message() {
+        return message;
     }
 
     @Override
     public int deliveryAttempt() {
-        return system.getDeliveryAttempt();
+        return system().getDeliveryAttempt();
     }
 
     @Override
@@ -97,9 +56,5 @@ final class DeliveredMessage extends ReceivedMessage {
     @Override
     void receiptHandle(String newer) {
         receiptHandle = newer;
-    }
-
-    static Instant instant(Timestamp time) {
-        return Instant.ofEpochSecond(time.getSeconds(), time.getNanos());
     }
 }

@@ -447,14 +447,14 @@ public final class Producer implements AutoCloseable {
     /** Configures a {@link Producer}. Every option has a default. Not thread-safe. */
     public static final class Builder {
         private final ArgosyClient client;
-        private Duration linger = SendOptions.DEFAULT.linger();
-        private int batchBytesMax = SendOptions.DEFAULT.batchBytesMax();
-        private int batchCountMax = SendOptions.DEFAULT.batchCountMax();
-        private long bufferBytes = SendOptions.DEFAULT.bufferBytes();
-        private Duration maxBlock = SendOptions.DEFAULT.maxBlock();
-        private Duration deliveryTimeout = SendOptions.DEFAULT.deliveryTimeout();
-        private int requestsInFlightMax = SendOptions.DEFAULT.requestsInFlightMax();
-        private long bytesInFlightMax = SendOptions.DEFAULT.bytesInFlightMax();
+        private Duration linger = Duration.ofMillis(1);
+        private int batchBytesMax = 1 << 20;
+        private int batchCountMax = 32_768;
+        private long bufferBytes = 64L << 20;
+        private Duration maxBlock = Duration.ofSeconds(30);
+        private Duration deliveryTimeout = Duration.ofSeconds(30);
+        private int requestsInFlightMax = 8;
+        private long bytesInFlightMax = 4L << 20;
         private Compression compression = Compression.NONE;
         private Optional<TransactionChecker> checker = Optional.empty();
         private Set<String> checkedTopics = Set.of();

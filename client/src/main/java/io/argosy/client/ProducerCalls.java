@@ -18,7 +18,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 
 /** The producer's RPCs that recall delayed messages and end transactions. All are idempotent. Thread-safe. */
 final class ProducerCalls {
@@ -74,7 +73,7 @@ final class ProducerCalls {
                         RecallMessageResponse::getStatus)
                 .thenApply(answer -> true)
                 .exceptionallyCompose(failure -> {
-                    int code = code(failure);
+                    int code = CallFailure.unwrap(failure) instanceof CallFailure call ? call.code() : 0;
                     if (code == Code.NOT_FOUND_VALUE) {
                         return CompletableFuture.completedFuture(false);
                     }
@@ -82,11 +81,6 @@ final class ProducerCalls {
                             ? recall(request, brokerGroups.subList(1, brokerGroups.size()))
                             : CompletableFuture.failedFuture(failure);
                 });
-    }
-
-    private static int code(Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        return cause instanceof CallFailure call ? call.code() : 0;
     }
 
     /** Commits a transaction of this producer, or rolls it back. */

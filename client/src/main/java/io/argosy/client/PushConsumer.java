@@ -17,7 +17,9 @@ import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.Settings;
 import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.VerifyMessageCommand;
+import io.argosy.wire.grpc.DaemonThreads;
 import io.argosy.wire.protocol.FailureText;
+import io.argosy.wire.protocol.ProtoTimes;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,9 +31,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -112,24 +112,12 @@ public final class PushConsumer implements AutoCloseable {
         this.calls = new ConsumerCalls(link, identity, builder.group, CLOSE_TIMEOUT);
         this.leases = new LeaseRenewer(link, calls);
         this.results = new Results(link, calls, leases, () -> closed);
-        this.threads = builder.threads.orElseGet(() -> newThreads(builder));
+        this.threads = builder.threads.orElseGet(() -> DaemonThreads.pool(
+                "argosy-listener-" + builder.group, builder.concurrency, 30, new LinkedBlockingQueue<>()));
         this.sessions = new Sessions(link, identity, new SessionOwner(identity.namespace(), builder.group));
         client.opened(this);
         link.onRoute(routeListener);
         topics.keySet().forEach(this::start);
-    }
-
-    private static ExecutorService newThreads(Builder builder) {
-        AtomicInteger number = new AtomicInteger();
-        ThreadPoolExecutor threads = new ThreadPoolExecutor(
-                builder.concurrency, builder.concurrency, 30, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                    Thread thread =
-                            new Thread(task, "argosy-listener-" + builder.group + "-" + number.incrementAndGet());
-                    thread.setDaemon(true);
-                    return thread;
-                });
-        threads.allowCoreThreadTimeOut(true);
-        return threads;
     }
 
     /** Returns the number of received messages that are waiting for the listener or being processed by it. */
@@ -395,7 +383,7 @@ public final class PushConsumer implements AutoCloseable {
             if (settings.hasBackoffPolicy()) {
                 retryDelays = RetryDelays.of(settings.getBackoffPolicy());
             }
-            Duration polling = Sessions.javaDuration(settings.getSubscription().getLongPollingTimeout());
+            Duration polling = ProtoTimes.toJava(settings.getSubscription().getLongPollingTimeout());
             if (polling.compareTo(Duration.ofSeconds(1)) >= 0) {
                 longPolling = polling;
             }

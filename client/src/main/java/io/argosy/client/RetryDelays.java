@@ -1,7 +1,7 @@
 package io.argosy.client;
 
-import io.argosy.client.internal.Sessions;
 import io.argosy.proto.v2.RetryPolicy;
+import io.argosy.wire.protocol.ProtoTimes;
 import java.time.Duration;
 import java.util.List;
 
@@ -27,12 +27,12 @@ interface RetryDelays {
                 policy.getCustomizedBackoff().getNextCount() == 0
                         ? DEFAULT
                         : steps(policy.getCustomizedBackoff().getNextList().stream()
-                                .map(Sessions::javaDuration)
+                                .map(ProtoTimes::toJava)
                                 .toList());
             case EXPONENTIAL_BACKOFF -> {
                 var backoff = policy.getExponentialBackoff();
-                long first = Sessions.javaDuration(backoff.getInitial()).toMillis();
-                double last = Sessions.javaDuration(backoff.getMax()).toMillis();
+                long first = ProtoTimes.toJava(backoff.getInitial()).toMillis();
+                double last = ProtoTimes.toJava(backoff.getMax()).toMillis();
                 double factor = backoff.getMultiplier();
                 yield attempt ->
                         Duration.ofMillis((long) Math.min(last, first * Math.pow(factor, Math.max(0, attempt - 1))));

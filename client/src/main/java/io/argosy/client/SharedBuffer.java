@@ -9,18 +9,17 @@ import io.argosy.client.internal.FetchedRun;
 import io.argosy.client.internal.Queue;
 import io.argosy.client.internal.Reply;
 import io.argosy.client.internal.ServerStream;
-import io.argosy.client.internal.Sessions;
 import io.argosy.client.internal.StaleRoutes;
 import io.argosy.client.internal.StatusCodes;
 import io.argosy.client.internal.queues.QueueReader;
 import io.argosy.proto.v1.FetchRequest;
 import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.PullMessageRequest;
 import io.argosy.proto.v2.PullMessageResponse;
 import io.argosy.proto.v2.Status;
 import io.argosy.wire.grpc.Rebinding;
+import io.argosy.wire.protocol.ProtoTimes;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -107,13 +106,10 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
 
     @Override
     public void begin(QueueRef queue, long offset) {
-        lock.lock();
-        try {
+        locked(() -> {
             refuseIfClosed();
             readers.computeIfAbsent(queue, this::newReader).restart(offset);
-        } finally {
-            lock.unlock();
-        }
+        });
     }
 
     @Override
@@ -133,12 +129,7 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
 
     /** Restarts reading the queue at the given offset. */
     void seek(QueueRef queue, long offset) {
-        lock.lock();
-        try {
-            reader(queue).restart(offset);
-        } finally {
-            lock.unlock();
-        }
+        locked(() -> reader(queue).restart(offset));
     }
 
     /** Returns the offset of the next message that {@link #poll} will return. */
@@ -154,12 +145,7 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
     /** Returns the position of every queue that is being read. */
     Map<QueueRef, Long> positions() {
         Map<QueueRef, Long> positions = new LinkedHashMap<>();
-        lock.lock();
-        try {
-            readers.forEach((queue, reader) -> positions.put(queue, reader.position));
-        } finally {
-            lock.unlock();
-        }
+        locked(() -> readers.forEach((queue, reader) -> positions.put(queue, reader.position)));
         return positions;
     }
 
@@ -210,26 +196,18 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
 
     @Override
     public void wake() {
-        lock.lock();
-        try {
-            filled.signalAll();
-        } finally {
-            lock.unlock();
-        }
+        locked(() -> filled.signalAll());
     }
 
     @Override
     public void close() {
-        lock.lock();
-        try {
+        locked(() -> {
             closed = true;
             readers.values().forEach(Reader::stop);
             readers.clear();
             fetchLinks.values().forEach(FetchLink::close);
             filled.signalAll();
-        } finally {
-            lock.unlock();
-        }
+        });
     }
 
     private void refuseIfClosed() {
@@ -238,8 +216,13 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
         }
     }
 
-    private MessageQueue proto(QueueRef queue) {
-        return new Queue(queue.topic(), queue.group(), queue.queueId(), true, false).toProto(identity.namespace());
+    private void locked(Runnable action) {
+        lock.lock();
+        try {
+            action.run();
+        } finally {
+            lock.unlock();
+        }
     }
 
     private Reader reader(QueueRef queue) {
@@ -454,17 +437,7 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
                             .setOffset(nextFetch)
                             .setBytesMax(askBytes())
                             .setWaitMillis((int) longPolling.toMillis()),
-                    new Reply<>() {
-                        @Override
-                        public void answered(FetchedAnswer answer) {
-                            arrived(turn, () -> accept(answer));
-                        }
-
-                        @Override
-                        public void failed(CallFailure why) {
-                            arrived(turn, () -> FetchReader.this.failed(why));
-                        }
-                    });
+                    Reply.of(answer -> arrived(turn, () -> accept(answer)), why -> arrived(turn, () -> failed(why))));
         }
 
         private void accept(FetchedAnswer answer) {
@@ -540,8 +513,7 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
 
         /** Restarts at the given offset, unless the reader was restarted or stopped in the meantime. */
         private void readAgain(long from, int seenRestarts, Throwable why) {
-            lock.lock();
-            try {
+            locked(() -> {
                 if (restarts() != seenRestarts) {
                     return;
                 }
@@ -554,9 +526,7 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
                             0,
                             "reading " + queue + " at offset " + from + " failed: " + why.getMessage()));
                 }
-            } finally {
-                lock.unlock();
-            }
+            });
         }
 
         /** A buffered run, which one or more polls consume. */
@@ -617,11 +587,11 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
         void ask(int turn) {
             PullMessageRequest request = PullMessageRequest.newBuilder()
                     .setGroup(Queue.resource(identity.namespace(), group))
-                    .setMessageQueue(proto(queue))
+                    .setMessageQueue(Queue.toProto(identity.namespace(), queue.topic(), queue.group(), queue.queueId()))
                     .setOffset(nextFetch)
                     .setBatchSize(batchMax)
                     .setFilterExpression(filter.toProto())
-                    .setLongPollingTimeout(Sessions.protoDuration(longPolling))
+                    .setLongPollingTimeout(ProtoTimes.toProto(longPolling))
                     .build();
             stream = ServerStream.start(
                             link,
@@ -631,17 +601,9 @@ final class SharedBuffer implements QueueReader, AutoCloseable {
                             identity,
                             "reading " + queue,
                             longPolling.plus(link.settings().requestTimeout()),
-                            new Reply<>() {
-                                @Override
-                                public void answered(List<PullMessageResponse> parts) {
-                                    arrived(turn, () -> accept(parts));
-                                }
-
-                                @Override
-                                public void failed(CallFailure why) {
-                                    arrived(turn, () -> broken(why));
-                                }
-                            })
+                            Reply.of(
+                                    parts -> arrived(turn, () -> accept(parts)),
+                                    why -> arrived(turn, () -> broken(why))))
                     .orElse(null);
         }
 

@@ -3,18 +3,15 @@ package io.argosy.client;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.protocol.ProtoTimes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** A pulled message in the protobuf form in which its producer sent it. It is parsed on first access. */
-final class StoredMessage extends ReceivedMessage {
+final class StoredMessage extends ProtobufMessage {
 
     private final ByteBuffer bytes;
     private final long timestampMillis;
@@ -32,7 +29,8 @@ final class StoredMessage extends ReceivedMessage {
         this.timestampMillis = timestampMillis;
     }
 
-    private Message message() {
+    @Override
+    Message message() {
         Message known = parsed;
         if (known == null) {
             try {
@@ -48,57 +46,13 @@ final class StoredMessage extends ReceivedMessage {
         return known;
     }
 
-    private SystemProperties system() {
-        return message().getSystemProperties();
-    }
-
-    @Override
-    public String messageId() {
-        return system().getMessageId();
-    }
-
-    @Override
-    public ByteBuffer bodyBuffer() {
-        return message().getBody().asReadOnlyByteBuffer().slice();
-    }
-
-    @Override
-    public int bodySizeBytes() {
-        return message().getBody().size();
-    }
-
-    @Override
-    public Optional<String> tag() {
-        return system().hasTag() ? Optional.of(system().getTag()) : Optional.empty();
-    }
-
-    @Override
-    public List<String> keys() {
-        return system().getKeysList();
-    }
-
-    @Override
-    public Map<String, String> properties() {
-        return message().getUserPropertiesMap();
-    }
-
-    @Override
-    public Optional<String> messageGroup() {
-        return system().hasMessageGroup() ? Optional.of(system().getMessageGroup()) : Optional.empty();
-    }
-
     @Override
     public Instant bornAt() {
-        return system().hasBornTimestamp() ? DeliveredMessage.instant(system().getBornTimestamp()) : storedAt();
+        return system().hasBornTimestamp() ? ProtoTimes.toJava(system().getBornTimestamp()) : storedAt();
     }
 
     @Override
     public Instant storedAt() {
         return Instant.ofEpochMilli(timestampMillis);
-    }
-
-    @Override
-    public String bornHost() {
-        return system().getBornHost();
     }
 }

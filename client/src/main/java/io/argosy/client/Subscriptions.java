@@ -6,6 +6,7 @@ import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Settings;
 import io.argosy.proto.v2.Subscription;
 import io.argosy.proto.v2.SubscriptionEntry;
+import io.argosy.wire.protocol.ProtoTimes;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -50,7 +51,7 @@ class Subscriptions implements Sessions.Owner {
                 .forEach((topic, filter) -> subscription.addSubscriptions(SubscriptionEntry.newBuilder()
                         .setTopic(Queue.resource(namespace, topic))
                         .setExpression(filter.toProto())));
-        longPolling.ifPresent(time -> subscription.setLongPollingTimeout(Sessions.protoDuration(time)));
+        longPolling.ifPresent(time -> subscription.setLongPollingTimeout(ProtoTimes.toProto(time)));
         return Settings.newBuilder().setSubscription(subscription);
     }
 

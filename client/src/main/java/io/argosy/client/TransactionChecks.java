@@ -3,11 +3,10 @@ package io.argosy.client;
 import io.argosy.proto.v2.EndTransactionRequest;
 import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
 import io.argosy.proto.v2.TransactionSource;
+import io.argosy.wire.grpc.DaemonThreads;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,14 +28,8 @@ final class TransactionChecks implements AutoCloseable {
     TransactionChecks(TransactionChecker checker, ProducerCalls calls) {
         this.checker = checker;
         this.calls = calls;
-        AtomicInteger number = new AtomicInteger();
-        this.threads = new ThreadPoolExecutor(
-                THREADS, THREADS, 30, TimeUnit.SECONDS, new LinkedBlockingQueue<>(WAITING_MAX), task -> {
-                    Thread thread = new Thread(task, "argosy-transaction-checker-" + number.incrementAndGet());
-                    thread.setDaemon(true);
-                    return thread;
-                });
-        threads.allowCoreThreadTimeOut(true);
+        this.threads =
+                DaemonThreads.pool("argosy-transaction-checker", THREADS, 30, new LinkedBlockingQueue<>(WAITING_MAX));
     }
 
     /** Queues a status check. Called on a network thread. */

@@ -25,7 +25,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -281,8 +280,9 @@ final class TransactionEnder {
 
     /** Returns whether the failure means that an older broker does not support the batch RPC. */
     private static boolean isUnknownCall(Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        return cause instanceof CallFailure call && call.kind() == CallFailure.Kind.REFUSED && call.code() == 0;
+        return CallFailure.unwrap(failure) instanceof CallFailure call
+                && call.kind() == CallFailure.Kind.REFUSED
+                && call.code() == 0;
     }
 
     /**

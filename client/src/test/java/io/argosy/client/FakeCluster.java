@@ -66,6 +66,7 @@ import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactCursor;
 import io.argosy.wire.bulk.BatchIn;
 import io.argosy.wire.bulk.BulkMethods;
+import io.argosy.wire.protocol.ProtoTimes;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Metadata;
@@ -692,8 +693,7 @@ final class FakeCluster implements AutoCloseable {
             List<Message> taken = new ArrayList<>();
             synchronized (FakeCluster.this) {
                 long deadline = System.nanoTime()
-                        + io.argosy.client.internal.Sessions.javaDuration(request.getLongPollingTimeout())
-                                .toNanos();
+                        + ProtoTimes.toJava(request.getLongPollingTimeout()).toNanos();
                 List<Message> available = visible.computeIfAbsent(topic, name -> new ArrayList<>());
                 while (available.isEmpty()
                         && !given.containsKey(request.getAttemptId())
@@ -780,8 +780,7 @@ final class FakeCluster implements AutoCloseable {
             List<Message> found = new ArrayList<>();
             synchronized (FakeCluster.this) {
                 long deadline = System.nanoTime()
-                        + io.argosy.client.internal.Sessions.javaDuration(request.getLongPollingTimeout())
-                                .toNanos();
+                        + ProtoTimes.toJava(request.getLongPollingTimeout()).toNanos();
                 String queue = request.getMessageQueue().getTopic().getName() + "/"
                         + request.getMessageQueue().getId();
                 while (queues.getOrDefault(queue, List.of()).size() <= request.getOffset()

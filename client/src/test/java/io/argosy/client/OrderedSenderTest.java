@@ -11,6 +11,7 @@ import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.protocol.ProtoTimes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -215,7 +216,7 @@ final class OrderedSenderTest {
             assertThat(receipt.queueOffset()).isEqualTo(-1);
             var system = cluster.arrivals.get(0).request().getMessages(0).getSystemProperties();
             assertThat(system.getMessageType()).isEqualTo(MessageType.DELAY);
-            assertThat(DeliveredMessage.instant(system.getDeliveryTimestamp())).isEqualTo(due);
+            assertThat(ProtoTimes.toJava(system.getDeliveryTimestamp())).isEqualTo(due);
             String handle = receipt.recallHandle().orElseThrow();
             assertThat(producer.recall("t", handle)).isTrue();
             assertThat(producer.recall("t", handle)).isFalse();
@@ -233,7 +234,7 @@ final class OrderedSenderTest {
         }
 
         var system = cluster.arrivals.get(0).request().getMessages(0).getSystemProperties();
-        assertThat(DeliveredMessage.instant(system.getDeliveryTimestamp()))
+        assertThat(ProtoTimes.toJava(system.getDeliveryTimestamp()))
                 .isBetween(before.plus(Duration.ofHours(1)), Instant.now().plus(Duration.ofHours(1)));
     }
 

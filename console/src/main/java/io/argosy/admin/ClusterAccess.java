@@ -123,7 +123,7 @@ public record ClusterAccess(
         return new ClientSettings(
                 HostPort.parseList(endpoints),
                 "",
-                user.get().map(own -> new ClientSettings.AccessKey(own.user(), own.secret(), Optional.empty())),
+                user.get().map(own -> new ClientSettings.AccessKey(own.user(), own.secret())),
                 tls.on,
                 tls.authority,
                 tls.insecure,

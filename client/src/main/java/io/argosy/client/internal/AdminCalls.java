@@ -115,7 +115,8 @@ public record AdminCalls(ClusterLink link, ClientIdentity identity, Duration tim
     }
 
     private CompletableFuture<Void> routed(String topic, Predicate<Route> wanted, long deadlineNanos) {
-        return link.lookUp(topic, Duration.ofNanos(deadlineNanos - link.nanoTime()))
+        return link.routes()
+                .lookUp(topic, Duration.ofNanos(deadlineNanos - link.nanoTime()))
                 .handle((route, notYet) -> Optional.ofNullable(route).filter(wanted))
                 .thenCompose(route -> route.isPresent() || link.nanoTime() - deadlineNanos >= 0
                         ? CompletableFuture.completedFuture(null)

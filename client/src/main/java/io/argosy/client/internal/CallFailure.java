@@ -1,5 +1,8 @@
 package io.argosy.client.internal;
 
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The failure of an RPC. It has no stack trace, because the stack of the network thread that detected the failure is
  * not informative.
@@ -64,5 +67,26 @@ public final class CallFailure extends RuntimeException {
     @Override
     public String getMessage() {
         return String.valueOf(super.getMessage());
+    }
+
+    /** Returns the cause of a {@link CompletionException}, or any other exception unchanged. */
+    public static Throwable unwrap(Throwable thrown) {
+        Throwable cause = thrown.getCause();
+        return thrown instanceof CompletionException && cause != null ? cause : thrown;
+    }
+
+    /**
+     * Returns the failure of a request whose deadline has passed.
+     *
+     * @param last the failure of the last attempt, if there was one
+     * @param noAttempt the reason to report if {@code last} is null
+     */
+    static CallFailure expired(String what, boolean maybeDone, @Nullable CallFailure last, String noAttempt) {
+        CallFailure why = last == null ? new CallFailure(Kind.NOT_REACHABLE, 0, noAttempt) : last;
+        String outcome = maybeDone
+                ? " was not confirmed in time and may or may not have happened; last: "
+                : " did not succeed in time: ";
+        return new CallFailure(
+                maybeDone ? Kind.UNKNOWN_OUTCOME : why.kind, why.code, what + outcome + why.getMessage());
     }
 }

@@ -2,6 +2,7 @@ package io.argosy.client.internal;
 
 import io.argosy.client.internal.ClientSettings.AccessKey;
 import io.argosy.wire.auth.Hmac;
+import io.argosy.wire.protocol.ClientHeaders;
 import io.grpc.Metadata;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -21,14 +22,7 @@ public final class ClientIdentity {
     /** The client version that is reported to servers. */
     public static final String VERSION = "0.1.0";
 
-    private static final Metadata.Key<String> CLIENT_ID = key("x-mq-client-id");
-    private static final Metadata.Key<String> LANGUAGE = key("x-mq-language");
-    private static final Metadata.Key<String> CLIENT_VERSION = key("x-mq-client-version");
-    private static final Metadata.Key<String> PROTOCOL = key("x-mq-protocol");
-    private static final Metadata.Key<String> NAMESPACE = key("x-mq-namespace");
-    private static final Metadata.Key<String> DATE_TIME = key("x-mq-date-time");
-    private static final Metadata.Key<String> SESSION_TOKEN = key("x-mq-session-token");
-    private static final Metadata.Key<String> AUTHORIZATION = key("authorization");
+    private static final Metadata.Key<String> PROTOCOL = ClientHeaders.key("x-mq-protocol");
     private static final DateTimeFormatter DATE_FORMAT =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
     /** How long a signature is reused. Servers tolerate hours of clock skew, so signing each call gains nothing. */
@@ -75,12 +69,12 @@ public final class ClientIdentity {
     /** Returns new headers for one call. They cannot be shared, because gRPC modifies them. */
     Metadata headers() {
         Metadata headers = new Metadata();
-        headers.put(CLIENT_ID, clientId);
-        headers.put(LANGUAGE, language);
-        headers.put(CLIENT_VERSION, VERSION);
+        headers.put(ClientHeaders.CLIENT_ID, clientId);
+        headers.put(ClientHeaders.LANGUAGE, language);
+        headers.put(ClientHeaders.CLIENT_VERSION, VERSION);
         headers.put(PROTOCOL, "v2");
         if (!namespace.isEmpty()) {
-            headers.put(NAMESPACE, namespace);
+            headers.put(ClientHeaders.NAMESPACE, namespace);
         }
         accessKey.ifPresent(key -> sign(headers, key));
         return headers;
@@ -94,22 +88,17 @@ public final class ClientIdentity {
             current = new Signed(dateTime, signature(key.secretKey(), dateTime), now.toEpochMilli());
             signed = current;
         }
-        headers.put(DATE_TIME, current.dateTime);
+        headers.put(ClientHeaders.DATE_TIME, current.dateTime);
         headers.put(
-                AUTHORIZATION,
+                ClientHeaders.AUTHORIZATION,
                 "MQv2-HMAC-SHA1 Credential=" + key.accessKey() + ", SignedHeaders=x-mq-date-time, Signature="
                         + current.signature);
-        key.sessionToken().ifPresent(token -> headers.put(SESSION_TOKEN, token));
     }
 
     static String signature(String secretKey, String dateTime) {
         byte[] code =
                 Hmac.SHA1.sign(secretKey.getBytes(StandardCharsets.UTF_8), dateTime.getBytes(StandardCharsets.UTF_8));
         return HexFormat.of().withUpperCase().formatHex(code);
-    }
-
-    private static Metadata.Key<String> key(String name) {
-        return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
     }
 
     private record Signed(String dateTime, String signature, long atMillis) {}

@@ -34,7 +34,7 @@ public record ClientSettings(
     }
 
     /** The credentials with which the client signs its requests. */
-    public record AccessKey(String accessKey, String secretKey, Optional<String> sessionToken) {
+    public record AccessKey(String accessKey, String secretKey) {
 
         @Override
         public String toString() {

@@ -25,6 +25,8 @@ import java.util.random.RandomGenerator;
  * Thread-safe.
  */
 public final class ClusterLink implements AutoCloseable {
+    private static final long BACKOFF_FIRST_MILLIS = 10;
+    private static final long BACKOFF_LAST_MILLIS = 200;
 
     private final ClientSettings settings;
     private final Timing timing;
@@ -100,9 +102,13 @@ public final class ClusterLink implements AutoCloseable {
         return timing.every(period.toNanos(), task);
     }
 
-    /** Returns the backoff delay before the next attempt. */
+    /**
+     * Returns the capped exponential delay before a retry; the first retry is round 0. Half of the delay is random, so
+     * that clients do not retry in lockstep.
+     */
     public long backoffMillis(int round) {
-        return Backoff.millis(round, random);
+        long full = Math.min(BACKOFF_LAST_MILLIS, BACKOFF_FIRST_MILLIS << Math.min(round, 10));
+        return full / 2 + random.nextLong(full / 2 + 1);
     }
 
     /** Returns call options with a deadline after the given time. */
@@ -302,17 +308,8 @@ public final class ClusterLink implements AutoCloseable {
         return staleRoutes;
     }
 
-    List<String> topicsIn(String group) {
-        return routes.topicsIn(group);
-    }
-
-    /** Fetches the topic's current route. The result is cached only if this client already uses the topic. */
-    CompletableFuture<Route> lookUp(String topic, Duration timeout) {
-        return routes.lookUp(topic, timeout);
-    }
-
-    void hasQueues(String topic, String group, int count) {
-        routes.hasQueues(topic, group, count);
+    Routes routes() {
+        return routes;
     }
 
     /** Closes the connections. Calls in flight fail, with CLOSED if they would otherwise have been retried. */

@@ -53,7 +53,8 @@ final class FailoverCall<Q, R> {
         if (link.isClosed()) {
             fail(new CallFailure(Kind.CLOSED, 0, spec.what + " ended: the client was closed"));
         } else if (leftNanos <= 0 || reply.givesUp()) {
-            fail(expired());
+            fail(CallFailure.expired(
+                    spec.what, maybeDone && spec.target instanceof Target.Group, last, "no server was known"));
         } else {
             Optional<HostPort> server = link.pick(spec.target, tried);
             if (server.isPresent()) {
@@ -81,20 +82,6 @@ final class FailoverCall<Q, R> {
     private void mayBeDone() {
         maybeDone = true;
         reply.mayBeDone();
-    }
-
-    private CallFailure expired() {
-        String reason = last == null ? "no server was known" : last.getMessage();
-        int code = last == null ? 0 : last.code();
-        return maybeDone && spec.target instanceof Target.Group
-                ? new CallFailure(
-                        Kind.UNKNOWN_OUTCOME,
-                        code,
-                        spec.what + " was not confirmed in time and may or may not have happened; last: " + reason)
-                : new CallFailure(
-                        last == null ? Kind.NOT_REACHABLE : last.kind(),
-                        code,
-                        spec.what + " did not succeed in time: " + reason);
     }
 
     private final class Attempt implements Call.User<R> {

@@ -14,10 +14,8 @@ import java.util.List;
  *
  * @param code the RocketMQ status code
  * @param nextOffset the offset to fetch next
- * @param sizeBytes the size of the whole response
  */
-public record FetchedAnswer(
-        long correlation, int code, String message, long nextOffset, List<FetchedRun> runs, int sizeBytes) {
+public record FetchedAnswer(long correlation, int code, String message, long nextOffset, List<FetchedRun> runs) {
 
     static FetchedAnswer parse(byte[] bytes) throws IOException {
         CodedInputStream in = CodedInputStream.newInstance(bytes);
@@ -36,7 +34,7 @@ public record FetchedAnswer(
                 default -> in.skipField(tag);
             }
         }
-        return new FetchedAnswer(correlation, code, message, nextOffset, runs, bytes.length);
+        return new FetchedAnswer(correlation, code, message, nextOffset, runs);
     }
 
     private static FetchedRun run(CodedInputStream in, byte[] bytes) throws IOException {

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * detect membership changes and leader changes that break no connection.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
-final class Leaders implements SilenceWatch.Doubts {
+final class Leaders {
 
     private static final Logger log = LoggerFactory.getLogger(Leaders.class);
 
@@ -132,8 +132,8 @@ final class Leaders implements SilenceWatch.Doubts {
         }
     }
 
-    @Override
-    public boolean isReplaced(String group, HostPort server) {
+    /** Returns whether another server is known to be the leader of the broker group. */
+    boolean isReplaced(String group, HostPort server) {
         Optional<HostPort> leader = leader(group);
         return leader.isPresent() && !leader.get().equals(server);
     }
@@ -142,8 +142,7 @@ final class Leaders implements SilenceWatch.Doubts {
      * Asks another replica for the leader. An unresponsive follower is kept, because it may only be waiting for a
      * forwarded request, as any other replica would.
      */
-    @Override
-    public void askOthers(String name, HostPort silent) {
+    void askOthers(String name, HostPort silent) {
         group(name)
                 .anyBut(Set.of(silent), link.connections())
                 .ifPresent(other -> describe(other, DESCRIBE_TIMEOUT).thenAccept(this::learn));
@@ -244,7 +243,7 @@ final class Leaders implements SilenceWatch.Doubts {
      * until it appears in a route again.
      */
     private void miss(ReplicaGroup group) {
-        List<String> topics = link.topicsIn(group.name());
+        List<String> topics = link.routes().topicsIn(group.name());
         if (topics.isEmpty()) {
             log.info("broker group is gone group={}", group.name());
             List<HostPort> gone = group.replicas();

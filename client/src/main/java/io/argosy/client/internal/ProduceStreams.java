@@ -164,20 +164,6 @@ public final class ProduceStreams implements AutoCloseable {
         String what() {
             return "sending to topic " + parcel.queue.topic();
         }
-
-        CallFailure expired() {
-            String reason = last == null ? "no server responded" : last.getMessage();
-            int code = last == null ? 0 : last.code();
-            return maybeDone
-                    ? new CallFailure(
-                            Kind.UNKNOWN_OUTCOME,
-                            code,
-                            what() + " was not confirmed in time and may or may not have happened; last: " + reason)
-                    : new CallFailure(
-                            last == null ? Kind.NOT_REACHABLE : last.kind(),
-                            code,
-                            what() + " did not succeed in time: " + reason);
-        }
     }
 
     // --- Called with the lock held.
@@ -235,7 +221,9 @@ public final class ProduceStreams implements AutoCloseable {
                 fail(delivery, new CallFailure(Kind.CLOSED, 0, delivery.what() + " ended: the client was closed"));
             } else if (now - delivery.parcel.deadlineNanos >= 0 || delivery.parcel.outcome.givesUp()) {
                 delivery.maybeDone |= delivery.stream != null;
-                fail(delivery, delivery.expired());
+                fail(
+                        delivery,
+                        CallFailure.expired(delivery.what(), delivery.maybeDone, delivery.last, "no server responded"));
             } else if (delivery.stream == null && now - delivery.dueNanos >= 0) {
                 due.add(delivery);
             } else if (delivery.stream == null) {
@@ -272,12 +260,12 @@ public final class ProduceStreams implements AutoCloseable {
             Queue queue = delivery.parcel.queue;
             return Optional.of(() -> {
                 if (answer.getQueueCount() > 0) {
-                    link.hasQueues(queue.topic(), queue.group(), answer.getQueueCount());
+                    link.routes().hasQueues(queue.topic(), queue.group(), answer.getQueueCount());
                 }
                 outcome.stored(answer.getBaseOffset(), answer.getTopicId(), untouched);
             });
         }
-        io.argosy.proto.v2.Status status = io.argosy.proto.v2.Status.newBuilder()
+        var status = io.argosy.proto.v2.Status.newBuilder()
                 .setCodeValue(answer.getCode())
                 .setMessage(answer.getMessage())
                 .build();

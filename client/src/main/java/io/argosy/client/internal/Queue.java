@@ -12,7 +12,7 @@ import io.argosy.proto.v2.Resource;
 public record Queue(String topic, String group, int queueId, boolean readable, boolean writable) {
 
     /** Returns the queue in its request form. Servers read only the topic, the broker group and the queue ID. */
-    public MessageQueue toProto(String namespace) {
+    public static MessageQueue toProto(String namespace, String topic, String group, int queueId) {
         return MessageQueue.newBuilder()
                 .setTopic(resource(namespace, topic))
                 .setId(queueId)

@@ -1,5 +1,7 @@
 package io.argosy.client.internal;
 
+import java.util.function.Consumer;
+
 /** Receives the single outcome of a call, on a network thread or the timer thread. It must not block. */
 public interface Reply<R> {
 
@@ -13,5 +15,20 @@ public interface Reply<R> {
     /** Returns whether the call should fail as if it had timed out. Checked before each attempt. */
     default boolean givesUp() {
         return false;
+    }
+
+    /** Returns a reply that passes the response or the failure to the given action. */
+    static <R> Reply<R> of(Consumer<R> onResponse, Consumer<CallFailure> onFailure) {
+        return new Reply<>() {
+            @Override
+            public void answered(R answer) {
+                onResponse.accept(answer);
+            }
+
+            @Override
+            public void failed(CallFailure failure) {
+                onFailure.accept(failure);
+            }
+        };
     }
 }

@@ -10,7 +10,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
@@ -84,7 +83,7 @@ final class Routes {
 
     /** Retries while time remains, because the failed lookup may have been another caller's, with a shorter timeout. */
     private CompletableFuture<Route> again(String topic, long deadlineNanos, Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        Throwable cause = CallFailure.unwrap(failure);
         long leftNanos = deadlineNanos - link.nanoTime();
         boolean passes = cause instanceof CallFailure known
                 && known.kind() != CallFailure.Kind.REFUSED

@@ -19,19 +19,20 @@ import io.argosy.proto.v2.ThreadStackTrace;
 import io.argosy.proto.v2.UA;
 import io.argosy.proto.v2.VerifyMessageCommand;
 import io.argosy.proto.v2.VerifyMessageResult;
+import io.argosy.wire.protocol.ProtoTimes;
 import io.grpc.CallOptions;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -113,17 +114,19 @@ public final class Sessions implements AutoCloseable {
         owner.group().ifPresent(name -> request.setGroup(Queue.resource(identity.namespace(), name)));
         streams.values().forEach(Stream::open);
         for (String brokerGroup : streams.keySet()) {
-            tell(
-                    brokerGroup,
-                    "heartbeat",
-                    link.ask(
+            link.ask(
                             new Target.Group(brokerGroup),
                             MessagingServiceGrpc.getHeartbeatMethod(),
                             request.build(),
                             identity,
                             "heartbeat",
                             link.settings().requestTimeout(),
-                            HeartbeatResponse::getStatus));
+                            HeartbeatResponse::getStatus)
+                    .whenComplete((done, failure) -> {
+                        if (failure != null) {
+                            log.debug("heartbeat failed group={} reason={}", brokerGroup, failure.getMessage());
+                        }
+                    });
         }
     }
 
@@ -138,7 +141,7 @@ public final class Sessions implements AutoCloseable {
         stopRepeats.run();
         NotifyClientTerminationRequest.Builder request = NotifyClientTerminationRequest.newBuilder();
         owner.group().ifPresent(name -> request.setGroup(Queue.resource(identity.namespace(), name)));
-        Function<NotifyClientTerminationResponse, Status> status = NotifyClientTerminationResponse::getStatus;
+
         CompletableFuture<?>[] farewells = streams.keySet().stream()
                 .filter(brokerGroup -> !link.isDown(brokerGroup))
                 .map(brokerGroup -> link.ask(
@@ -148,7 +151,7 @@ public final class Sessions implements AutoCloseable {
                                 identity,
                                 "saying good-bye",
                                 Duration.ofSeconds(1),
-                                status)
+                                NotifyClientTerminationResponse::getStatus)
                         .exceptionally(failure -> {
                             log.debug(
                                     "termination notice failed group={} reason={}", brokerGroup, failure.getMessage());
@@ -160,14 +163,6 @@ public final class Sessions implements AutoCloseable {
                 .handle((ignored, failure) -> true)
                 .join();
         streams.values().forEach(Stream::end);
-    }
-
-    private static void tell(String brokerGroup, String what, CompletableFuture<?> answer) {
-        answer.whenComplete((done, failure) -> {
-            if (failure != null) {
-                log.debug("{} failed group={} reason={}", what, brokerGroup, failure.getMessage());
-            }
-        });
     }
 
     /** Converts the access points to the protocol's endpoints. */
@@ -186,24 +181,13 @@ public final class Sessions implements AutoCloseable {
         return owner.settings()
                 .setClientType(owner.type())
                 .setAccessPoint(accessPoint(link.settings()))
-                .setRequestTimeout(protoDuration(link.settings().requestTimeout()))
+                .setRequestTimeout(ProtoTimes.toProto(link.settings().requestTimeout()))
                 .setUserAgent(UA.newBuilder()
                         .setLanguage(Language.JAVA)
                         .setVersion(ClientIdentity.VERSION)
                         .setPlatform(System.getProperty("os.name", ""))
                         .setHostname(HostName.LOCAL))
                 .build();
-    }
-
-    public static com.google.protobuf.Duration protoDuration(Duration duration) {
-        return com.google.protobuf.Duration.newBuilder()
-                .setSeconds(duration.getSeconds())
-                .setNanos(duration.getNano())
-                .build();
-    }
-
-    public static Duration javaDuration(com.google.protobuf.Duration duration) {
-        return Duration.ofSeconds(duration.getSeconds(), duration.getNanos());
     }
 
     /** The session with one broker group. Its call is reopened shortly after it ends, and by each heartbeat. */
@@ -243,9 +227,7 @@ public final class Sessions implements AutoCloseable {
         }
 
         void sendSettings() {
-            TelemetryCommand settings =
-                    TelemetryCommand.newBuilder().setSettings(fullSettings()).build();
-            send(settings);
+            send(TelemetryCommand.newBuilder().setSettings(fullSettings()).build());
         }
 
         private synchronized void send(TelemetryCommand command) {
@@ -324,11 +306,8 @@ public final class Sessions implements AutoCloseable {
     }
 
     private static String stacks() {
-        StringBuilder text = new StringBuilder();
-        Consumer<ThreadInfo> add = info -> text.append(info);
-        for (ThreadInfo info : ManagementFactory.getThreadMXBean().dumpAllThreads(false, false)) {
-            add.accept(info);
-        }
-        return text.toString();
+        return Arrays.stream(ManagementFactory.getThreadMXBean().dumpAllThreads(false, false))
+                .map(ThreadInfo::toString)
+                .collect(Collectors.joining());
     }
 }

@@ -39,17 +39,8 @@ final class SilenceWatch {
         }
     }
 
-    /** The leader lookups that are needed when a server is unresponsive. */
-    interface Doubts {
-        /** Returns whether another server is now known to be the broker group's leader. */
-        boolean isReplaced(String group, HostPort server);
-
-        /** Asks the group's other replicas for the leader. May be called again while that lookup is in flight. */
-        void askOthers(String group, HostPort silent);
-    }
-
     private final ClusterLink link;
-    private final Doubts doubts;
+    private final Leaders leaders;
     private final Sweep sweep;
 
     // Guarded by this.
@@ -57,9 +48,9 @@ final class SilenceWatch {
     /** The time of each server's last response. */
     private final Map<HostPort, Long> heardNanos = new HashMap<>();
 
-    SilenceWatch(ClusterLink link, Doubts doubts) {
+    SilenceWatch(ClusterLink link, Leaders leaders) {
         this.link = link;
-        this.doubts = doubts;
+        this.leaders = leaders;
         this.sweep = new Sweep(link, this::look);
     }
 
@@ -97,10 +88,10 @@ final class SilenceWatch {
         List<Open> silent = silent();
         Set<HostPort> asked = new HashSet<>();
         for (Open call : silent) {
-            if (doubts.isReplaced(call.group, call.server)) {
+            if (leaders.isReplaced(call.group, call.server)) {
                 takeAll(call.server).forEach(each -> each.leave.run());
             } else if (!call.waits && asked.add(call.server)) {
-                doubts.askOthers(call.group, call.server);
+                leaders.askOthers(call.group, call.server);
             }
         }
         synchronized (this) {

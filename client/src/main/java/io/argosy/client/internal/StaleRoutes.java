@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -73,7 +72,7 @@ public final class StaleRoutes {
     private <R> CompletableFuture<R> retrying(
             Collection<String> topics, int retries, long deadlineNanos, Supplier<CompletableFuture<R>> request) {
         return request.get().exceptionallyCompose(thrown -> {
-            if (!(unwrap(thrown) instanceof CallFailure failure && isIndicatedBy(failure))) {
+            if (!(CallFailure.unwrap(thrown) instanceof CallFailure failure && isIndicatedBy(failure))) {
                 return CompletableFuture.failedFuture(thrown);
             }
             CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
@@ -110,16 +109,13 @@ public final class StaleRoutes {
         if (shared != null) {
             return shared;
         }
-        link.lookUp(topic, LOOKUP_TIMEOUT).whenComplete((route, thrown) -> {
+        link.routes().lookUp(topic, LOOKUP_TIMEOUT).whenComplete((route, thrown) -> {
             lookups.remove(topic);
-            boolean rejected = thrown != null && unwrap(thrown) instanceof CallFailure failure && failure.isRejection();
+            boolean rejected = thrown != null
+                    && CallFailure.unwrap(thrown) instanceof CallFailure failure
+                    && failure.isRejection();
             lookup.complete(!rejected && !link.isClosed());
         });
         return lookup;
-    }
-
-    private static Throwable unwrap(Throwable thrown) {
-        Throwable cause = thrown.getCause();
-        return thrown instanceof CompletionException && cause != null ? cause : thrown;
     }
 }

@@ -1,5 +1,6 @@
 package io.argosy.client.internal;
 
+import io.argosy.wire.grpc.DaemonThreads;
 import io.grpc.Deadline;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,11 +21,7 @@ final class TimerThread implements Timing {
     private volatile boolean stopped;
 
     TimerThread() {
-        this.timer = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread thread = new Thread(task, "argosy-client-timer");
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.timer = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("argosy-client-timer"));
         timer.setRemoveOnCancelPolicy(true);
     }
 

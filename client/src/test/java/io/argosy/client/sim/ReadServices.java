@@ -3,7 +3,6 @@ package io.argosy.client.sim;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import io.argosy.client.internal.Queue;
-import io.argosy.client.internal.Sessions;
 import io.argosy.client.sim.SimulatedHost.Incoming;
 import io.argosy.client.sim.SimulatedHost.Outgoing;
 import io.argosy.client.sim.StoredLog.Stored;
@@ -24,6 +23,7 @@ import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.protocol.LeaseRenewal;
+import io.argosy.wire.protocol.ProtoTimes;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
@@ -149,7 +149,7 @@ final class ReadServices {
             String topic = request.getMessageQueue().getTopic().getName();
             int queueId = request.getMessageQueue().getId();
             List<Stored> queue = group.log.queue(topic, queueId);
-            double wait = Sessions.javaDuration(request.getLongPollingTimeout()).toMillis();
+            double wait = ProtoTimes.toJava(request.getLongPollingTimeout()).toMillis();
             when(() -> queue.size() > request.getOffset(), wait, () -> {
                 int from = (int) request.getOffset();
                 List<Stored> found = queue.subList(
@@ -180,7 +180,7 @@ final class ReadServices {
             String topic = request.getMessageQueue().getTopic().getName();
             String consumers = request.getGroup().getName();
             List<Deliveries.Delivery> taken = new ArrayList<>();
-            double wait = Sessions.javaDuration(request.getLongPollingTimeout()).toMillis();
+            double wait = ProtoTimes.toJava(request.getLongPollingTimeout()).toMillis();
             when(
                     () -> {
                         for (int queue = 0; queue < QUEUES_MAX && taken.isEmpty(); queue++) {

@@ -4,6 +4,7 @@ import io.argosy.client.QueueRef;
 import io.argosy.client.internal.Queue;
 import io.argosy.client.internal.send.Departures;
 import io.argosy.client.internal.send.Lane;
+import io.argosy.client.internal.send.Partition;
 import java.util.Optional;
 
 /** The batches that wait to be sent to one queue. Guarded by the lock of {@link Departures}. */
@@ -32,11 +33,7 @@ final class QueueBacklog extends Lane<SendBatch> {
     QueueBacklog(TopicQueues topic, Queue queue) {
         this.topic = topic;
         this.queue = queue;
-        this.ref = ref(queue);
+        this.ref = Partition.ref(queue);
         this.sequence = topic.sequenceOfRemoved;
-    }
-
-    static QueueRef ref(Queue queue) {
-        return new QueueRef(queue.topic(), queue.group(), queue.queueId());
     }
 }

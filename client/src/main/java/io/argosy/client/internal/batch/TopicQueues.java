@@ -7,6 +7,7 @@ import io.argosy.client.internal.Queue;
 import io.argosy.client.internal.Route;
 import io.argosy.client.internal.send.Departures;
 import io.argosy.client.internal.send.Lane;
+import io.argosy.client.internal.send.Partition;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -85,7 +86,7 @@ public final class TopicQueues {
         learned = route;
         List<QueueBacklog> backlogs = new ArrayList<>();
         for (Queue queue : route.writable()) {
-            backlogs.add(all.computeIfAbsent(QueueBacklog.ref(queue), ref -> new QueueBacklog(this, queue)));
+            backlogs.add(all.computeIfAbsent(Partition.ref(queue), ref -> new QueueBacklog(this, queue)));
         }
         for (int i = 0; i < writable.size(); i++) {
             boolean replaced =

@@ -90,16 +90,12 @@ final class OrderedTopic {
         }
         OptionalInt wanted = Partition.of(message, queues.size());
         if (wanted.isEmpty()) {
-            return ref(next(now));
+            return Partition.ref(next(now));
         }
         if (wanted.getAsInt() >= queues.size()) {
             throw MissingQueue.at(wanted.getAsInt(), name, queues.size());
         }
-        return ref(queues.get(wanted.getAsInt()));
-    }
-
-    private static QueueRef ref(Queue queue) {
-        return new QueueRef(queue.topic(), queue.group(), queue.queueId());
+        return Partition.ref(queues.get(wanted.getAsInt()));
     }
 
     /** Returns a queue in a reachable broker group, if the given group is unreachable. Called without the lock. */
@@ -108,7 +104,7 @@ final class OrderedTopic {
         if (now.queues.isEmpty() || !isDown.test(brokerGroup)) {
             return Optional.empty();
         }
-        return Optional.of(ref(next(now))).filter(queue -> !isDown.test(queue.group()));
+        return Optional.of(Partition.ref(next(now))).filter(queue -> !isDown.test(queue.group()));
     }
 
     /** Returns the next queue round-robin. Skips unreachable broker groups, unless all of them are unreachable. */

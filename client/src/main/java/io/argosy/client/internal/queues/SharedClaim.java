@@ -224,17 +224,7 @@ public final class SharedClaim {
                         identity,
                         what,
                         ANSWER_PATIENCE,
-                        new Reply<List<ShareQueuesResponse>>() {
-                            @Override
-                            public void answered(List<ShareQueuesResponse> answers) {
-                                SharedClaim.this.answered(mine, sentNanos, answers.get(0));
-                            }
-
-                            @Override
-                            public void failed(CallFailure why) {
-                                SharedClaim.this.failed(mine, why);
-                            }
-                        })
+                        Reply.of(answers -> answered(mine, sentNanos, answers.get(0)), why -> failed(mine, why)))
                 .orElse(null);
     }
 

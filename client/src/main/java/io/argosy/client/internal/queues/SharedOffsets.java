@@ -3,8 +3,8 @@ package io.argosy.client.internal.queues;
 import io.argosy.client.QueueRef;
 import io.argosy.client.internal.ClientIdentity;
 import io.argosy.client.internal.ClusterLink;
-import io.argosy.client.internal.Futures;
 import io.argosy.client.internal.Queue;
+import io.argosy.client.internal.Reply;
 import io.argosy.client.internal.StatusCodes;
 import io.argosy.client.internal.Target;
 import io.argosy.proto.v2.GetOffsetRequest;
@@ -16,6 +16,7 @@ import io.argosy.proto.v2.QueryOffsetRequest;
 import io.argosy.proto.v2.QueryOffsetResponse;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.proto.v2.UpdateOffsetResponse;
+import io.argosy.wire.protocol.ProtoTimes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.OptionalLong;
@@ -69,7 +70,7 @@ public final class SharedOffsets {
                 what,
                 link.nanoTime() + patience().toNanos(),
                 GetOffsetResponse::getStatus,
-                Futures.into(answer));
+                Reply.of(answer::complete, answer::completeExceptionally));
         return answer.thenApply(offset -> switch (offset.getStatus().getCode()) {
             case OK -> OptionalLong.of(offset.getOffset());
             case OFFSET_NOT_FOUND, CONSUMER_GROUP_NOT_FOUND, NOT_FOUND -> OptionalLong.empty();
@@ -82,9 +83,7 @@ public final class SharedOffsets {
         QueryOffsetRequest.Builder request =
                 QueryOffsetRequest.newBuilder().setMessageQueue(proto(queue)).setQueryOffsetPolicy(policy);
         if (policy == QueryOffsetPolicy.TIMESTAMP) {
-            request.setTimestamp(com.google.protobuf.Timestamp.newBuilder()
-                    .setSeconds(time.getEpochSecond())
-                    .setNanos(time.getNano()));
+            request.setTimestamp(ProtoTimes.toProto(time));
         }
         return link.ask(
                         new Target.Group(queue.group()),
@@ -106,6 +105,6 @@ public final class SharedOffsets {
     }
 
     private MessageQueue proto(QueueRef queue) {
-        return new Queue(queue.topic(), queue.group(), queue.queueId(), true, false).toProto(identity.namespace());
+        return Queue.toProto(identity.namespace(), queue.topic(), queue.group(), queue.queueId());
     }
 }

@@ -2,6 +2,7 @@ package io.argosy.client.internal.queues;
 
 import io.argosy.client.QueueRef;
 import io.argosy.client.internal.Route;
+import io.argosy.client.internal.send.Partition;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -53,9 +54,8 @@ public final class WholeTopic {
      */
     void follow(Route route, Predicate<String> isDown, Consumer<QueueRef> end) {
         followed = route;
-        Set<QueueRef> queues = route.queues().stream()
-                .map(queue -> new QueueRef(queue.topic(), queue.group(), queue.queueId()))
-                .collect(Collectors.toCollection(LinkedHashSet::new));
+        Set<QueueRef> queues =
+                route.queues().stream().map(Partition::ref).collect(Collectors.toCollection(LinkedHashSet::new));
         beginNew(queues).thenRun(() -> {
             for (QueueRef queue : List.copyOf(known)) {
                 if (!queues.contains(queue) && isDown.test(queue.group()) && known.remove(queue)) {

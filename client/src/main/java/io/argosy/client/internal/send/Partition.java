@@ -1,6 +1,8 @@
 package io.argosy.client.internal.send;
 
 import io.argosy.client.Message;
+import io.argosy.client.QueueRef;
+import io.argosy.client.internal.Queue;
 import java.nio.charset.StandardCharsets;
 import java.util.OptionalInt;
 import java.util.zip.CRC32;
@@ -29,5 +31,10 @@ public final class Partition {
         CRC32 crc = new CRC32();
         crc.update(key.getBytes(StandardCharsets.UTF_8));
         return (int) (crc.getValue() % queues);
+    }
+
+    /** Returns the public identifier of a queue of a route. */
+    public static QueueRef ref(Queue queue) {
+        return new QueueRef(queue.topic(), queue.group(), queue.queueId());
     }
 }

@@ -1,6 +1,5 @@
 package io.argosy.client.internal.send;
 
-import com.google.protobuf.Timestamp;
 import com.google.protobuf.UnsafeByteOperations;
 import io.argosy.client.Message;
 import io.argosy.client.QueueRef;
@@ -9,6 +8,7 @@ import io.argosy.client.internal.Queue;
 import io.argosy.proto.v2.Encoding;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.protocol.ProtoTimes;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -27,7 +27,7 @@ public final class ProtocolMessage {
                 message.deliverAt().or(() -> message.deliverAfter().map(now::plus));
         SystemProperties.Builder system = SystemProperties.newBuilder()
                 .setMessageId(id.toString())
-                .setBornTimestamp(timestamp(now))
+                .setBornTimestamp(ProtoTimes.toProto(now))
                 .setBornHost(HostName.LOCAL)
                 .setBodyEncoding(Encoding.IDENTITY)
                 .setMessageType(
@@ -39,7 +39,7 @@ public final class ProtocolMessage {
                 .addAllKeys(message.keys());
         message.tag().ifPresent(system::setTag);
         message.messageGroup().ifPresent(system::setMessageGroup);
-        due.ifPresent(time -> system.setDeliveryTimestamp(timestamp(time)));
+        due.ifPresent(time -> system.setDeliveryTimestamp(ProtoTimes.toProto(time)));
         if (queue.queueId() != CHOSEN_THERE) {
             system.setQueueId(queue.queueId());
         }
@@ -51,12 +51,5 @@ public final class ProtocolMessage {
             whole.putAllUserProperties(message.properties());
         }
         return whole.build();
-    }
-
-    private static Timestamp timestamp(Instant time) {
-        return Timestamp.newBuilder()
-                .setSeconds(time.getEpochSecond())
-                .setNanos(time.getNano())
-                .build();
     }
 }

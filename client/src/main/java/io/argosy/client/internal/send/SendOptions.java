@@ -13,16 +13,4 @@ public record SendOptions(
         Duration deliveryTimeout,
         int requestsInFlightMax,
         long bytesInFlightMax,
-        BodyCodec compression) {
-
-    public static final SendOptions DEFAULT = new SendOptions(
-            Duration.ofMillis(1),
-            1 << 20,
-            32_768,
-            64L << 20,
-            Duration.ofSeconds(30),
-            Duration.ofSeconds(30),
-            8,
-            4L << 20,
-            BodyCodec.NONE);
-}
+        BodyCodec compression) {}
