@@ -25,12 +25,12 @@ public interface BatchReads {
     /** Returns whether an operator has paused the consumer group. */
     boolean isPaused(String group);
 
-    /** One request's offset in a queue. */
+    /** The read position of one request in a queue. */
     interface Cursor {
 
         int topicId();
 
-        /** Looks up at most this many runs, from the offset on. */
+        /** Looks up at most {@code runsMax} message runs, starting at the offset. */
         Lookup locate(int runsMax);
 
         /** Returns the error for a located entry that could not be read from this replica's log. */
@@ -39,7 +39,7 @@ public interface BatchReads {
         /** Records the offset at which the response tells the client to continue. */
         void sent(long nextOffset);
 
-        /** Returns whether a request that found the end of the queue should look again instead of waiting. */
+        /** Returns whether a request that found the end of the queue should repeat its lookup instead of waiting. */
         boolean isReady();
     }
 
@@ -54,7 +54,7 @@ public interface BatchReads {
 
     /** The oldest retained offset of a queue, and the offset that its next message will get. */
     record Bounds(long minOffset, long maxOffset) {
-        /** For a response that says nothing about the queue. */
+        /** The bounds for a response that reports no offset range. */
         public static final Bounds NONE = new Bounds(0, 0);
     }
 }

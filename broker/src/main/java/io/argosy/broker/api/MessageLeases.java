@@ -34,15 +34,22 @@ public interface MessageLeases {
 
     /** Determines how long a lease lasts. */
     enum LeaseMode {
-        /** For the invisible duration of the request; used by simple consumers. */
+        /** The lease lasts for the invisible duration of the request; used by simple consumers. */
         TIMED,
-        /** While the client is alive, up to the group's acknowledgement timeout; used by push consumers. */
+        /**
+         * The lease lasts while the client is alive, up to the group's acknowledgement timeout; used by push consumers.
+         */
         PUSH,
-        /** While the client calls {@link #renew}; as {@link #PUSH} if the feature level has no renewable leases. */
+        /**
+         * The lease lasts while the client calls {@link #renew}. Behaves like {@link #PUSH} if the feature level has no
+         * renewable leases.
+         */
         RENEWABLE
     }
 
     /**
+     * A request to lease messages.
+     *
      * @param messagesMax the maximum size of the result; the broker may lower it
      * @param waitMax how long to wait for a message; the broker may shorten it
      * @param invisibleDuration applies only to {@link LeaseMode#TIMED}

@@ -16,7 +16,7 @@ public interface Publisher {
     /** Determines when the queue ID inside a message is used. Otherwise the broker picks a queue round-robin. */
     enum QueueSelection {
         PRODUCER,
-        /** For producers whose queue 0 cannot be distinguished from no choice. */
+        /** Uses the producer's queue ID unless it is 0. Some producers send 0 when they have not chosen a queue. */
         PRODUCER_UNLESS_ZERO,
         BROKER
     }

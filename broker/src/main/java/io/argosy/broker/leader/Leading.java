@@ -81,21 +81,22 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * The leading floor with its parts: put together here alone, so that what is simulated is what runs. It exists before
- * the replica does, because it hears of every entry that is applied; {@link #begin} is called once the replica runs.
+ * Creates and wires the components of the leader layer. The server and the simulator both use this class, so they run
+ * the same wiring. The layer is created before the Raft node starts, because it observes every applied entry; call
+ * {@link #begin} once the node runs.
  */
 public final class Leading {
 
     /**
-     * What it stands on.
+     * The dependencies of the leader layer.
      *
-     * @param group name of the broker group
-     * @param node the replica, which need not run yet
-     * @param timers for clients that share queues
-     * @param answers memory for answers, shared with everything else that clients read
-     * @param elsewhere knows the other broker groups
-     * @param hold what this replica says it knows
-     * @param clockIsCompared whether a wrong clock would be known by now
+     * @param group the name of the broker group
+     * @param node the Raft node, which need not be running yet
+     * @param timers the timers for queue assignments, group membership and queue locks
+     * @param answers the memory budget for responses, shared by all client reads
+     * @param elsewhere the view of the other broker groups
+     * @param hold limits the feature level that this replica advertises
+     * @param clockIsCompared whether the clock skew check has run, so that a wrong clock would have been detected
      */
     public record Parts(
             String group,
@@ -145,7 +146,7 @@ public final class Leading {
     private final Letters letters;
     private volatile Optional<DueMessages> dueMessages = Optional.empty();
 
-    /** @param lifecycle closes what is started here */
+    /** @param lifecycle closes the components that this constructor starts */
     public Leading(Parts parts, Lifecycle lifecycle) {
         this.parts = parts;
         ReplicatedState state = parts.state;
@@ -276,9 +277,9 @@ public final class Leading {
     }
 
     /**
-     * The replica runs: delivers what is due, and asks producers about open transactions.
+     * Starts delivering delayed messages and checking open transactions. Call this once the Raft node runs.
      *
-     * @param questions gets what knows the questions to producers
+     * @param questions receives the source of transaction status checks
      */
     public AskedTransactions begin(
             Consumer<QuestionSource> questions, StatusCheckEncoder checkEncoder, Lifecycle lifecycle) {
@@ -313,8 +314,10 @@ public final class Leading {
     }
 
     /**
-     * What must be looked at twice a second, on the thread that keeps house; asks other replicas for their feature
-     * level.
+     * Runs the periodic checks: feature level, group expiry, due deletions and consumer records. The maintenance thread
+     * calls this twice a second.
+     *
+     * @param featureLevel asks another replica for its feature level
      */
     public void look(Function<ReplicaId, CompletableFuture<Integer>> featureLevel) {
         upgrade.rise().check(featureLevel);
@@ -326,7 +329,7 @@ public final class Leading {
         }
     }
 
-    /** As {@link DueMessages#deliverWhatIsDue}; after {@link #begin}. */
+    /** Delegates to {@link DueMessages#deliverWhatIsDue}. Requires an earlier call of {@link #begin}. */
     public boolean deliverWhatIsDue(Instant time) {
         return dueMessages.orElseThrow().deliverWhatIsDue(time);
     }
@@ -375,7 +378,7 @@ public final class Leading {
         return parts.timers;
     }
 
-    /** Memory for answers, shared by everything that clients read. */
+    /** Returns the memory budget for responses, which all client reads share. */
     public ByteBudget answers() {
         return parts.answers;
     }
@@ -392,7 +395,7 @@ public final class Leading {
         return leadership;
     }
 
-    /** For clients that this replica serves whether it leads or not, too. */
+    /** Returns the topic and permission checks, which also work on a follower. */
     public TopicUse uses() {
         return uses;
     }
@@ -451,7 +454,7 @@ public final class Leading {
         return letters;
     }
 
-    /** The consumer groups that have remoting consumers now. */
+    /** Returns the consumer groups that currently have remoting consumers. */
     public RemotingGroups remotingGroups() {
         return members.published();
     }
@@ -464,7 +467,7 @@ public final class Leading {
         return offsetConsumers;
     }
 
-    /** As {@link Consuming#seek}; classic consumers hear of it, too. */
+    /** Resets offsets with {@link Consuming#seek}, and notifies the group's remoting consumers. */
     public void seek(String group, int topicId, Move move, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
         consuming.seek(group, topicId, move, offsets, outcome -> {
             if (outcome.isDone()) {
@@ -475,7 +478,7 @@ public final class Leading {
         });
     }
 
-    /** On a replica that does not lead, too. */
+    /** Returns the reader of pending messages, which also works on a follower. */
     public WaitingBodies bodies() {
         return bodies;
     }

@@ -4,15 +4,15 @@ import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.timer.Timer;
 import java.util.concurrent.Executor;
 
-/** What the leading floor runs on: threads in a process, events on virtual time in a simulation. */
+/** Provides the leader layer's executors: real threads in a server, and events on virtual time in a simulation. */
 public interface Loops {
 
-    /** One thread that owns state; it runs once it is started. */
+    /** Creates a single-threaded event loop that owns its state. The caller must start the loop. */
     EventLoop loop(String name);
 
-    /** One thread that does things at their time. */
+    /** Creates a single-threaded scheduler for delayed tasks. */
     Timer timer(String name);
 
-    /** A few threads that may wait for the store and encode messages. */
+    /** Returns the small thread pool for tasks that may block on the state store or encode messages. */
     Executor workers();
 }

@@ -26,10 +26,10 @@ public final class OffsetConsumers {
 
     private static final int CLIENTS_MAX = 50_000;
 
-    /** Client IDs in one error message. */
+    /** The maximum number of client IDs listed in one error message. */
     private static final int NAMED_MAX = 3;
 
-    /** Of a remoting consumer. Only a push consumer follows an offset reset while it runs. */
+    /** The type of a remoting consumer. Only a push consumer follows an offset reset while it runs. */
     private enum Kind {
         PUSH,
         PULL,
@@ -41,7 +41,7 @@ public final class OffsetConsumers {
     private final AppliedProgress applied;
     private final RecordedGroups recorded;
 
-    /** By consumer group and client ID. */
+    /** The consumer types, keyed by consumer group and client ID. */
     private final RecentEntries<Kind> kinds = new RecentEntries<>(CLIENTS_MAX);
 
     OffsetConsumers(ClientRegistry clients, RemotingGroups remoting, AppliedProgress applied, RecordedGroups recorded) {
@@ -79,7 +79,10 @@ public final class OffsetConsumers {
         return recorded.broadcasts(group);
     }
 
-    /** A consumer group of the same name may have another type of consumers. */
+    /**
+     * Discards the records of a deleted consumer group, because a new group of the same name may have other consumer
+     * types.
+     */
     public void groupDeleted(String group) {
         recorded.forget(group);
     }

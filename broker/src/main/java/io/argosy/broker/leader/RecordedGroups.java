@@ -98,7 +98,10 @@ final class RecordedGroups {
         return since == 0 || since == now.number || left.isNegative() ? Optional.empty() : Optional.of(left);
     }
 
-    /** A term is timed from its first use, which is never before this replica began to lead. */
+    /**
+     * Returns the current term. Its start time is taken at its first use, which is never before this replica became the
+     * leader.
+     */
     private synchronized Term term() {
         long number = recorder.term();
         if (number != term.number) {

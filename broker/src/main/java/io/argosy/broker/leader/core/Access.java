@@ -11,18 +11,18 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Which client may do what. Asked for each use of a topic or a consumer group, most of them by way of {@link TopicUse}.
- * Any thread, for each message that comes alone: must be cheap.
+ * Authorizes client actions. Every use of a topic or consumer group is checked here, mostly through {@link TopicUse}.
+ * Implementations must be thread-safe and cheap, because each single send calls them.
  */
 @FunctionalInterface
 public interface Access {
 
-    /** Every client may do everything. */
+    /** Allows every client to do everything. */
     Access OPEN = (caller, action, resource, name) -> true;
 
     boolean may(Caller caller, Action action, Resource resource, String name);
 
-    /** @throws BrokerError if it may not */
+    /** @throws BrokerError if the caller lacks the permission */
     default void require(Caller caller, Action action, Resource resource, String name) {
         if (!may(caller, action, resource, name)) {
             throw refusal(caller, new Right(action, resource, name, false));
@@ -39,7 +39,7 @@ public interface Access {
         return Optional.empty();
     }
 
-    /** What a client without the right is told. */
+    /** Returns the error for a client that lacks a permission. */
     default BrokerError refusal(Caller caller, Right missing) {
         return new BrokerError(
                 ErrorCode.FORBIDDEN, "client " + caller.clientId() + " lacks the permission to " + missing);

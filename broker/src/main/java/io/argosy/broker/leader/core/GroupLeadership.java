@@ -9,15 +9,15 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * The group's leader, for everything above Raft. A new leader serves only when it has applied an entry of its own term:
- * before that, what the terms before it committed may not be visible here yet (thesis 6.4).
+ * Tracks the broker group's leader for the layers above Raft. A new leader serves requests only after it has applied an
+ * entry of its own term. Until then, entries committed in earlier terms may not be visible locally (thesis 6.4).
  */
 public final class GroupLeadership implements Leadership {
 
     private final ReplicaId self;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-    // Written under the monitor, by the loop and the applier; read by any thread.
+    // Written under the monitor by the Raft loop and the applier thread; read by any thread.
     private volatile View view = View.NONE;
     private volatile Role role = Role.FOLLOWER;
     private long appliedTerm;
@@ -31,7 +31,7 @@ public final class GroupLeadership implements Leadership {
         return view;
     }
 
-    /** As of the last change; for metrics. */
+    /** Returns the Raft role as of the last role change, for metrics. */
     Role role() {
         return role;
     }
@@ -41,7 +41,7 @@ public final class GroupLeadership implements Leadership {
         listeners.add(listener);
     }
 
-    /** In a turn of the raft loop. */
+    /** Handles a Raft role change. Called by the Raft event loop. */
     public void roleChanged(RoleChange change) {
         synchronized (this) {
             if (change.term() < view.term()) {
@@ -50,7 +50,7 @@ public final class GroupLeadership implements Leadership {
             role = change.role();
             boolean leading = change.role() == Role.LEADER;
             boolean serving = leading && appliedTerm == change.term();
-            // Until it serves, this replica does not name itself as the leader: calls are held, and not relayed to
+            // A new leader does not report itself until it serves, so that calls are held instead of being forwarded to
             // itself.
             Optional<ReplicaId> leader = leading ? Optional.of(self).filter(id -> serving) : change.leader();
             view = new View(change.term(), leader, serving);
@@ -58,7 +58,9 @@ public final class GroupLeadership implements Leadership {
         listeners.forEach(Runnable::run);
     }
 
-    /** On the applier thread, after the entries can be seen by readers. */
+    /**
+     * Notes the term of newly applied entries. Called on the applier thread, after the entries are visible to readers.
+     */
     public void applied(List<Entry> entries) {
         long term = entries.get(entries.size() - 1).term();
         synchronized (this) {

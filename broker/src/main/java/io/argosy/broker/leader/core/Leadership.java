@@ -3,18 +3,24 @@ package io.argosy.broker.leader.core;
 import io.argosy.raft.ReplicaId;
 import java.util.Optional;
 
-/** The group's leader, as far as this replica knows; readable from any thread. */
+/** This replica's knowledge of the broker group's leader. Thread-safe. */
 public interface Leadership {
 
-    /** The newest view. Must not change back to an older one once a listener was told. */
+    /** Returns the latest view. Once a listener has been notified, this must not return an older view. */
     View view();
 
-    /** Called after each change, on any thread; the listener returns quickly and reads {@link #view()}. */
+    /**
+     * Registers a listener that runs on any thread after each change. The listener must return quickly; it reads the
+     * new state with {@link #view()}.
+     */
     void onChange(Runnable listener);
 
     /**
-     * @param leader empty while none is known, and on a new leader until it serves
-     * @param self whether this replica is the leader and serves calls: its state machine has applied its own term
+     * A snapshot of the leadership state.
+     *
+     * @param leader empty while no leader is known, and on a new leader until it serves requests
+     * @param self whether this replica is the leader and serves requests, which requires an applied entry of its own
+     *     term
      */
     record View(long term, Optional<ReplicaId> leader, boolean self) {
 

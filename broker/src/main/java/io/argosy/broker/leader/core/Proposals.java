@@ -15,42 +15,45 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The way from a decision of the leader into the log. A proposer hears what its command led to, as the replicated floor
- * says it, or why it led to nothing.
+ * Proposes the leader's commands to the Raft log. The proposer receives the state machine's result of the command, or
+ * the reason why the command was not applied.
  */
 public final class Proposals {
 
-    /** Knows what an entry led to, on the applier thread, right after the run that holds it. */
+    /**
+     * Looks up the result of an applied entry. Valid on the applier thread, directly after the batch that contains the
+     * entry.
+     */
     @FunctionalInterface
     public interface Results {
         <R> R result(long logIndex, Class<R> type);
     }
 
-    /** What became of a command. */
+    /** The outcome of a proposal. */
     public sealed interface Outcome<R> {
 
-        /** A majority has it, and it is applied here. */
+        /** The command was committed, and this replica has applied it. */
         record Done<R>(R result) implements Outcome<R> {}
 
-        /** Not stored anywhere: the log takes no entries now. */
+        /** The command was not stored, because the log currently accepts no entries. It can be retried. */
         record Later<R>(String reason) implements Outcome<R> {}
 
-        /** Not stored anywhere: another replica leads, if any is known. */
+        /** The command was not stored, because this replica is not the leader. Names the leader if it is known. */
         record NotLeader<R>(Optional<ReplicaId> leader) implements Outcome<R> {}
 
-        /** It may still take effect. */
+        /** The outcome is unknown: the command may still take effect. */
         record Unknown<R>() implements Outcome<R> {}
 
-        /** Not stored anywhere: it never came to the log. */
+        /** The command was rejected and had no effect. */
         record Refused<R>(BrokerError why) implements Outcome<R> {}
 
-        /** What that led to in turn, if it was done. */
+        /** Applies the next step to a successful result, and returns any other outcome unchanged. */
         default <S> Outcome<S> then(Function<R, Outcome<S>> next) {
             return this instanceof Done<R> done ? next.apply(done.result) : undone();
         }
 
-        /** The same, of something that needed this first. */
-        @SuppressWarnings("unchecked") // Only what is done has a result.
+        /** Casts an unsuccessful outcome to another result type, so that a dependent operation can return it. */
+        @SuppressWarnings("unchecked") // Only a successful outcome holds a result.
         default <S> Outcome<S> undone() {
             if (isDone()) {
                 throw new IllegalStateException("it was done: " + this);
@@ -58,7 +61,9 @@ public final class Proposals {
             return (Outcome<S>) this;
         }
 
-        /** What the caller hears if nothing was done, and no other replica can do it. */
+        /**
+         * Returns the error for the client if the command had no effect and a retry at another replica would not help.
+         */
         default Optional<BrokerError> refusal() {
             return this instanceof Later<R> busy
                     ? Optional.of(BrokerError.later(busy.reason))
@@ -83,8 +88,8 @@ public final class Proposals {
         }
 
         /**
-         * Ends a call whose command was not done: the router goes on with it at another leader, or the client hears why
-         * it should come later.
+         * Ends a request whose command did not succeed. Either the client gets an error, or the protocol handler
+         * retries at the next leader.
          */
         default void end(PendingRequest sink) {
             Optional<BrokerError> refusal = refusal();
@@ -108,7 +113,7 @@ public final class Proposals {
         this.results = results;
     }
 
-    /** For commands whose only result is that they were applied. */
+    /** Proposes a command whose result the caller does not need. */
     public void propose(Command command, Consumer<Outcome<Object>> listener) {
         propose(command.encode(), Object.class, listener);
     }
@@ -118,17 +123,21 @@ public final class Proposals {
     }
 
     /**
-     * Calls the listener once: on the applier thread if the command was applied, else on any thread, maybe before this
-     * returns. The caller holds no lock that the listener takes.
+     * Proposes an encoded command and calls the listener once: on the applier thread if the command was applied,
+     * otherwise on any thread, possibly before this method returns. The caller must not hold a lock that the listener
+     * takes.
      *
-     * @param payload of one command; must not change any more
-     * @param type of what this kind of command leads to
+     * @param payload one encoded command; must not be modified afterwards
+     * @param type the result type of the command
      */
     public <R> void propose(ByteBuffer payload, Class<R> type, Consumer<Outcome<R>> listener) {
         raft.propose(payload, Entry.crcOf(payload), result -> listener.accept(outcome(result, type)));
     }
 
-    /** Completes once it is certain that this replica leads, and has applied all that was stored before; else fails. */
+    /**
+     * Returns a future that completes once a quorum has confirmed this replica's leadership and all earlier committed
+     * entries are applied. The future fails if this replica is not the leader.
+     */
     public CompletableFuture<Long> confirm() {
         return raft.readIndex();
     }

@@ -15,7 +15,7 @@ import java.util.UUID;
  */
 public final class RecentEntries<V> {
 
-    /** @param digest of names that clients choose, so that an entry has a fixed size */
+    /** @param digest a hash of the client-chosen names, so that every entry has a fixed size */
     public record Key(String user, UUID digest) {}
 
     private final int entriesMax;

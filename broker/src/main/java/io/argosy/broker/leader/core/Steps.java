@@ -4,9 +4,9 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Steps that many threads may set going and one at a time takes, which keeps their order without a thread of their own.
- * Each is decided under the owner's lock, from the state of that moment, and taken without it, so that it may call
- * back. A thread that comes while another one is at it leaves at once: the other one sees its news when it decides the
+ * Runs an owner's steps one at a time and in order, on whichever thread triggers them, without a dedicated thread. Each
+ * step is chosen under the owner's lock and run outside the lock, so it may call back into the owner. If a thread is
+ * already running steps, other threads return immediately; the running thread sees their changes when it chooses the
  * next step.
  */
 public final class Steps {
@@ -14,12 +14,12 @@ public final class Steps {
     private final Object lock;
     private final Supplier<Optional<Runnable>> next;
 
-    /** Guarded by the lock. */
+    /** Whether a thread is currently running steps. Guarded by the lock. */
     private boolean underWay;
 
     /**
-     * @param lock guards what the decision looks at
-     * @param next decides what is done next, under the lock; empty if there is nothing to do now
+     * @param lock guards the state that {@code next} reads
+     * @param next chooses the next step, under the lock; returns empty if there is no work
      */
     public Steps(Object lock, Supplier<Optional<Runnable>> next) {
         this.lock = lock;
@@ -27,8 +27,9 @@ public final class Steps {
     }
 
     /**
-     * Takes all steps there are. Call after anything that may have made one possible, without the lock. What a step
-     * throws comes out after the last one: other threads have left their steps to this one.
+     * Runs steps until none is left. Call this without the lock, after any change that may have enabled a step. An
+     * exception from a step is rethrown only after the last step, because other threads rely on this thread to run
+     * their steps.
      */
     public void take() {
         synchronized (lock) {
@@ -56,7 +57,7 @@ public final class Steps {
 
     private Optional<Runnable> decide() {
         synchronized (lock) {
-            underWay = false; // Also if the decision throws.
+            underWay = false; // The flag stays false if the supplier throws.
             Optional<Runnable> step = next.get();
             underWay = step.isPresent();
             return step;

@@ -1,15 +1,15 @@
 package io.argosy.broker.leader.core;
 
-/** A monotonic clock and actions that run later; all on one thread, which they must not block. */
+/** A monotonic clock and a scheduler for delayed actions. All actions run on one thread and must not block. */
 public interface Timers {
 
     long nanoTime();
 
     Handle schedule(long delayNanos, Runnable action);
 
-    /** An action that has not run yet. */
+    /** A handle to a scheduled action. */
     interface Handle {
-        /** It won't run, unless it is running already. */
+        /** Cancels the action unless it has already started. */
         void cancel();
     }
 }

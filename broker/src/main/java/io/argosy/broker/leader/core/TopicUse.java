@@ -15,18 +15,22 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * The way of clients to a topic, and to the consumer groups that read it: the name is legal, the topic is here and open
- * for this use, and the caller has the right. What is not so has one {@link BrokerError}, which is thrown. Any thread.
+ * Resolves the topics and consumer groups that client requests name. It checks that the name is valid, that the topic
+ * exists and allows the operation, and that the caller has the permission. A failed check throws a {@link BrokerError}.
+ * Thread-safe.
  */
 public final class TopicUse {
 
-    /** What the topic is wanted for. */
+    /** The operation for which a topic is resolved. */
     public enum Use {
-        /** Its messages. */
+        /** Reading messages. */
         READ(Action.SUBSCRIBE),
-        /** What consumers say of messages that they have, and offsets: also while the topic gives no messages. */
+        /**
+         * Acknowledging delivered messages and working with offsets, which is allowed even while the topic is not
+         * readable.
+         */
         SETTLE(Action.SUBSCRIBE),
-        /** New messages. */
+        /** Publishing messages. */
         WRITE(Action.PUBLISH);
 
         private final Action action;
@@ -44,27 +48,29 @@ public final class TopicUse {
         this.access = access;
     }
 
-    /** The topic, which must be there. */
+    /** Returns the topic, or throws if it does not exist. */
     public TopicView get(Caller caller, Use use, String name) {
         return find(caller, use, name).orElseThrow(() -> missing(name));
     }
 
-    /** The topic, or nothing if it may still be created. */
+    /** Returns the topic, or empty if the name is valid but the topic does not exist yet. */
     public Optional<TopicView> find(Caller caller, Use use, String name) {
         Optional<TopicView> topic = topics.topic(name);
         if (topic.isEmpty()) {
-            // One that is there has a legal name.
+            // The name of an existing topic needs no validation.
             ResourceNames.topicProblem(name).ifPresent(problem -> {
                 throw new BrokerError(ErrorCode.ILLEGAL_TOPIC, problem);
             });
         }
         access.require(caller, use.action, Resource.TOPIC, name);
-        // Only now: this error reveals that the topic exists.
+        // Checked after the permission, because this error reveals that the topic exists.
         topic.ifPresent(found -> requireOpen(found, use));
         return topic;
     }
 
-    /** Whether a consumer that has waited may still read; rights may have gone meanwhile. */
+    /**
+     * Checks the permissions of a consumer again after a long poll, and returns the error if one was revoked meanwhile.
+     */
     public Optional<BrokerError> lostRight(Caller caller, String topic, String group) {
         try {
             access.require(caller, Action.SUBSCRIBE, Resource.TOPIC, topic);
@@ -75,12 +81,18 @@ public final class TopicUse {
         }
     }
 
-    /** The right to end what was sent to the topic and waits there; nothing is asked if the topic is gone for good. */
+    /**
+     * Requires the permission to recall the topic's delayed messages or end its transactions. Checks nothing if the
+     * topic was permanently deleted.
+     */
     public void mayEnd(Caller caller, int topicId) {
         topics.stored(topicId).ifPresent(topic -> access.require(caller, Action.PUBLISH, Resource.TOPIC, topic.name()));
     }
 
-    /** A consumer group, by its name. Its first use creates it, so a new group must fit the caller's quota. */
+    /**
+     * Validates a consumer group's name and the caller's permission. The first use creates the group, so a new group
+     * must fit the caller's quota.
+     */
     public String group(Caller caller, String name) {
         ResourceNames.groupProblem(name).ifPresent(problem -> {
             throw new BrokerError(ErrorCode.ILLEGAL_CONSUMER_GROUP, problem);
@@ -92,12 +104,12 @@ public final class TopicUse {
         return name;
     }
 
-    /** As {@link Access#reserve}. */
+    /** Delegates to {@link Access#reserve}. */
     public Optional<BrokerError> reserve(Supplier<Identity> identity, Resource resource, String name) {
         return access.reserve(identity, resource, name);
     }
 
-    /** There is no such topic, or no more. */
+    /** Returns the error for a topic that does not exist. */
     public static BrokerError missing(String name) {
         return new BrokerError(ErrorCode.TOPIC_NOT_FOUND, RouteEncoder.topicNotFoundText(name));
     }

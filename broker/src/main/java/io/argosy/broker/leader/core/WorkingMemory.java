@@ -7,34 +7,34 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Heap for what a leader keeps in memory because clients hold messages or because backlogs are long. All of it is
- * counted here, in estimated bytes. When there is no more room, the part that asks does with less: it refuses, waits,
- * or looks again later. Each use gets half of all at most, so that one of them cannot stop the others. Within a
- * use, a user can hold no more than remains free (ADR 33). Any thread.
+ * The heap budget, in estimated bytes, for leader state that grows with in-flight messages and backlogs. When the
+ * budget is exhausted, the requesting component rejects the request, waits or retries later. Each use gets at most half
+ * of the budget, so it cannot starve the others. Within a use, a user can hold no more than remains free (ADR 33).
+ * Thread-safe.
  */
 public final class WorkingMemory {
 
-    /** A quarter of the heap; requests and answers of clients get another quarter together. */
+    /** The budget is a quarter of the heap. Client requests and responses share another quarter. */
     private static final int HEAP_PARTS = 4;
 
-    /** What the heap is used for. */
+    /** A category of memory use, with its own limit and metric. */
     public enum Use {
-        /** Messages that were handed out and are not acknowledged. */
+        /** Messages that were delivered and are not yet acknowledged. */
         HELD_MESSAGES("held_messages"),
         /**
-         * Why consumers refused messages that are not handed out again yet. They grow together with held messages: with
-         * half of all each, groups that fail would leave nothing for the other uses.
+         * The failure reasons of nacked messages that await redelivery. The limit is lower because these grow together
+         * with {@link #HELD_MESSAGES}: with half of the budget each, failing groups would leave nothing for other uses.
          */
         FAILURE_TEXTS("failure_texts", 8),
-        /** Which messages are acknowledged that come after one that is not. */
+        /** The acknowledged offsets that follow an unacknowledged message. */
         ACKNOWLEDGED_MESSAGES("acknowledged_messages"),
-        /** Which messages of a backlog belong to which message group. */
+        /** The index from message groups to their messages in a backlog. */
         MESSAGE_GROUPS("message_groups"),
-        /** What the filters of a consumer group want of a backlog. */
+        /** The results of applying a consumer group's filters to a backlog. */
         FILTERED_MESSAGES("filtered_messages"),
-        /** What clients read and write, as they told it. */
+        /** The subscriptions and published topics that clients have reported. */
         SUBSCRIPTIONS("subscriptions"),
-        /** Questions to producers about their open transactions. */
+        /** The status checks of open transactions. */
         PRODUCER_QUESTIONS("producer_questions");
 
         private final String label;
@@ -44,13 +44,13 @@ public final class WorkingMemory {
             this(label, 2);
         }
 
-        /** @param parts it gets one of so many at most */
+        /** @param parts the use may take at most {@code 1/parts} of the budget */
         Use(String label, int parts) {
             this.label = label;
             this.parts = parts;
         }
 
-        /** Its name in metrics. */
+        /** Returns the label value in metrics. */
         public String label() {
             return label;
         }
@@ -82,7 +82,7 @@ public final class WorkingMemory {
     /** The memory of one use, or one user's share of that memory. */
     public final class Account {
 
-        /** The bytes of the whole use. */
+        /** The bytes held by this use, summed over all users. */
         private final AtomicLong bytes;
 
         private final long ownMaxBytes;
@@ -118,9 +118,9 @@ public final class WorkingMemory {
         }
 
         /**
-         * Takes them all, or none if that would be too many.
+         * Reserves all requested bytes, or none if a limit would be exceeded.
          *
-         * @return whether they are taken; then {@link #giveBack} them once
+         * @return whether the bytes were reserved; if so, the caller must release them once with {@link #giveBack}
          */
         public boolean take(long wanted) {
             if (exceedsShare(wanted) || !add(bytes, wanted, ownMaxBytes)) {
@@ -154,7 +154,9 @@ public final class WorkingMemory {
             return true;
         }
 
-        /** For what must be kept whether there is room or not: others find less. */
+        /**
+         * Reserves bytes even above the limit, for data that cannot be dropped. Less memory remains for other callers.
+         */
         public void takeAnyway(long wanted) {
             bytes.addAndGet(wanted);
             takenBytes.addAndGet(wanted);
@@ -165,12 +167,12 @@ public final class WorkingMemory {
             takeAnyway(-taken);
         }
 
-        /** Nothing more fits. */
+        /** Returns whether any further reservation would fail. */
         public boolean isFull() {
             return freeBytes() <= 0 || exceedsShare(1);
         }
 
-        /** Returns the bytes of the whole use. */
+        /** Returns the bytes held by this use, summed over all users. */
         public long bytes() {
             return bytes.get();
         }

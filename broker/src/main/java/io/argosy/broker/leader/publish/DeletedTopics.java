@@ -9,14 +9,19 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Notices when a topic that was deleted comes back, because producers still send to it. Since this process started. */
+/**
+ * Logs a warning when a deleted topic is auto-created again because producers still send to it. Only deletions since
+ * the start of this process are known.
+ */
 final class DeletedTopics {
 
     private static final Logger log = LoggerFactory.getLogger(DeletedTopics.class);
     private static final int REMEMBERED_MAX = 1000;
 
     private final InstantSource clock;
-    /** Name to time of deletion; guarded by itself, as the applier writes and any proposer reads. */
+    /**
+     * The deletion time by topic name. Guarded by itself, because the applier writes and any proposing thread reads.
+     */
     private final Map<String, Long> deletedMillis = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 
@@ -37,7 +42,7 @@ final class DeletedTopics {
         });
     }
 
-    /** The topic was created for its first message. */
+    /** Called when a send has auto-created the topic. */
     void created(TopicView topic) {
         Long since;
         synchronized (deletedMillis) {

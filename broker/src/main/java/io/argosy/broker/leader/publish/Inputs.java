@@ -7,20 +7,22 @@ import io.argosy.broker.state.command.Release;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Messages in the hands of consumers, which are acknowledged together with what was made of them. */
+/** Claims the consumed messages that an atomic send acknowledges together with the messages it publishes. */
 public interface Inputs {
 
-    /** Reserves them for this call, and records that in the log. The answer comes on any thread. */
+    /**
+     * Reserves the messages' leases for this request and records that in the log. The callback may run on any thread.
+     */
     void claim(List<ConsumedMessage> inputs, CallContext context, Consumer<Claim> answer);
 
-    /** What became of it. */
+    /** The result of a claim. */
     sealed interface Claim {
 
         /**
-         * What an entry can say of them. Whether their leases stand is known once it is applied: a repeated call finds
-         * them acknowledged.
+         * The claimed leases, as the log entry will name them. Their validity is decided when the entry is applied: a
+         * retried request finds them already acknowledged.
          *
-         * @param settled to be run once that entry has acknowledged them
+         * @param settled must be run once the entry has acknowledged the leases
          */
         record Held(List<Release.Settled> leases, Runnable settled) implements Claim {}
 

@@ -14,19 +14,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** What a message must be like to be stored (client-plane 5), each rule with its code. */
+/** Validates messages before they are stored (client-plane 5). Each rule has its own error code. */
 final class MessageRules {
 
     static final int BODY_BYTES_MAX = 4 << 20;
     static final int MESSAGE_GROUP_BYTES_MAX = 63;
 
-    /** Ids of official clients have 34; the bound only keeps nonsense out. */
+    /** RocketMQ gRPC clients send IDs of 34 bytes; this limit only rejects unreasonable values. */
     static final int MESSAGE_ID_BYTES_MAX = 255;
 
     private MessageRules() {}
 
     /**
-     * Returns the first rule that the scanned message breaks. The topic is not looked at.
+     * Returns the first rule that the scanned message violates. The topic is not checked.
      *
      * @param remoting whether a remoting client sent the message
      */
@@ -38,7 +38,7 @@ final class MessageRules {
     }
 
     private static Optional<BrokerError> brokenRemotingAttributes(MessageScan message) {
-        // The two separators that each property and the one that each key has in a remoting message are counted, too.
+        // The size includes the separators of the remoting format: two per property and one per key.
         long bytes = attributeBytes(message) + 2L * message.userPropertyCount() + message.keyCount();
         return RemotingAttributeRules.size(message.topic(), bytes)
                 .or(() -> message.tag().flatMap(RemotingAttributeRules::tag))
@@ -52,7 +52,7 @@ final class MessageRules {
         return (long) message.userPropertyBytes() + message.tagLength() + message.keyBytes();
     }
 
-    /** The first rule that tag, keys, user properties or message group break. */
+    /** Returns the first rule that the tag, the keys, the user properties or the message group violate. */
     static Optional<BrokerError> brokenAttributes(MessageScan message) {
         return tag(message)
                 .or(() -> keys(message, AttributeRules::key))
@@ -165,7 +165,10 @@ final class MessageRules {
         return Optional.empty();
     }
 
-    /** What the topic says to a message. */
+    /**
+     * Returns an error if a FIFO topic gets a message without a message group, or another topic gets a message with
+     * one.
+     */
     static Optional<BrokerError> misplaced(boolean hasGroup, TopicView topic) {
         if (hasGroup == topic.isFifo()) {
             return Optional.empty();
@@ -191,7 +194,7 @@ final class MessageRules {
         };
     }
 
-    /** Looks at the bytes first: almost every text begins with a printable ASCII character. */
+    /** Checks the first byte before decoding, because almost every text begins with a printable ASCII character. */
     private static boolean blank(ByteBuffer bytes, int position, int length) {
         return length == 0
                 || ((bytes.get(position) <= ' ')

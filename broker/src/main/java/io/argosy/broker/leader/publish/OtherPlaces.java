@@ -5,26 +5,31 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** What the leader must know of the other broker groups before it creates a topic for its first message. */
+/** The information about other broker groups that the leader needs before it auto-creates a topic. */
 @FunctionalInterface
 public interface OtherPlaces {
 
-    /** Of a group that is alone. */
+    /** The view for a cluster with a single broker group. */
     OtherPlaces NONE = (topic, listener) -> listener.accept(Optional.empty());
 
     /**
-     * Asks why the topic must not be created here: it lives in another group, or that one creates new topics.
+     * Checks whether this broker group may create the topic. It must not if another group hosts the topic or is
+     * responsible for creating new topics.
      *
-     * @param listener told the reason, for the client, or nothing; called once, at once or on another thread
+     * @param listener receives the reason for the client, or empty if creation is allowed; called once, immediately or
+     *     on another thread
      */
     void whyNotHere(String topic, Consumer<Optional<String>> listener);
 
-    /** Consumer groups that begin at the end, and read the topic in a group that died and lost its routes. */
+    /**
+     * Returns the consumer groups that start at the latest offset and that consumed the topic in a dead broker group
+     * whose routes were removed.
+     */
     default List<String> formerReaders(String topic) {
         return List.of();
     }
 
-    /** Where else the topic lies, as far as is known now. */
+    /** Returns the other broker groups that are currently known to host the topic. */
     default List<Place> places(String topic) {
         return List.of();
     }

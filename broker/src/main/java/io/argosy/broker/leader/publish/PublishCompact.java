@@ -38,12 +38,15 @@ import java.util.stream.IntStream;
  */
 public final class PublishCompact implements BatchPublisher {
 
-    /** The size limit of a batch with message groups: pull consumers get all of it at once, as single messages. */
+    /**
+     * The size limit of a batch with message groups, after expansion: pull consumers receive the whole batch at once,
+     * as single messages.
+     */
     private static final int EXPANDED_BYTES_MAX = 8 << 20;
 
     /**
-     * The longest host name in a batch of half or delayed messages, each of which gets a copy of the name. DNS has no
-     * longer names.
+     * The maximum host name length in a batch of half or delayed messages, each of which gets a copy of the name. DNS
+     * names are never longer.
      */
     private static final int HOST_BYTES_MAX = 255;
 
@@ -88,7 +91,7 @@ public final class PublishCompact implements BatchPublisher {
         boolean hasGroups = CompactBatch.of(payload).hasGroups();
         topics.find(caller, topic, hasGroups ? TopicType.FIFO : TopicType.NORMAL, found -> {
             if (found instanceof Outcome.Done<TopicView> open) {
-                // Where message groups belong is decided when the batch is applied.
+                // The applier checks whether the message groups belong to the queue.
                 MessageRules.misplaced(false, open.result())
                         .filter(refusal -> !hasGroups)
                         .or(() -> mayNotWait(CompactBatch.of(payload)))
@@ -118,7 +121,7 @@ public final class PublishCompact implements BatchPublisher {
 
         private final Caller caller;
         private final String topic;
-        /** Empty if each batch gets its own entry. */
+        /** The topic if batches may share log entries; empty if each batch gets its own entry. */
         private final Optional<TopicView> sharedTopic;
 
         private final long timestampMillis = clock.millis();
@@ -234,8 +237,9 @@ public final class PublishCompact implements BatchPublisher {
     }
 
     /**
-     * Clients send the second version once a replica has told them that the group takes it. So this leader was replaced
-     * without noticing, and the next one may have stored the batch: the client must ask again, and not give it up.
+     * Returns a retriable error if the feature level does not allow the batch's format version. Clients send version 2
+     * only after a replica has advertised it, so this leader must be stale. The next leader may have stored the batch,
+     * so the client must retry instead of giving up.
      */
     private Optional<BrokerError> tooNew(CompactBatch batch) {
         return batch.version() == CompactBatch.VERSION
@@ -307,7 +311,10 @@ public final class PublishCompact implements BatchPublisher {
                 outcome -> outcome.then(stored -> stored(topic, stored)).complete(completion));
     }
 
-    /** A producer has one batch under way to a queue: it waits for this answer only if another one has its number. */
+    /**
+     * Returns the error for an outdated sequence number. A producer has only one batch in flight per queue, so it sees
+     * this error only if another producer uses its ID.
+     */
     private static BrokerError overtaken() {
         return new BrokerError(
                 ErrorCode.ILLEGAL_MESSAGE_ID,

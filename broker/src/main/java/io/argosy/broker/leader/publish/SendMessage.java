@@ -39,10 +39,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class SendMessage implements Publisher {
 
-    /** Entries stay well below {@link Entry#PAYLOAD_BYTES_MAX}; one message of the largest size fits. */
+    /** Keeps entries well below {@link Entry#PAYLOAD_BYTES_MAX}, while a message of the maximum size still fits. */
     private static final int ENTRY_MESSAGE_BYTES_MAX = 6 << 20;
 
-    /** Clients that get no better hint wait this long; official ones have their own backoff. */
+    /** The retry delay that errors suggest to clients. RocketMQ gRPC clients use their own backoff. */
     private static final String RETRY_AFTER = "; retry-after=1000ms";
 
     private final SharedEntries entries;
@@ -63,7 +63,10 @@ public final class SendMessage implements Publisher {
         new Sending(context, request, completion).start();
     }
 
-    /** One request on its way. Written by one thread at a time: the counter of open entries hands it over. */
+    /**
+     * One send request in progress. Only one thread at a time writes its state; the counter of open entries publishes
+     * the writes to the thread that responds.
+     */
     private final class Sending {
 
         private final CallContext context;
@@ -72,10 +75,13 @@ public final class SendMessage implements Publisher {
         private final List<SentMessage> messages = new ArrayList<>(1);
         private String topicName = "";
 
-        /** 0 if the client itself is known by its id. */
+        /** The sender ID of a remoting producer; 0 if the client ID identifies the producer. */
         private final long sender;
 
-        /** What the client is told, so that it can send compact batches: see {@link GroupQueues}. 0 for nothing. */
+        /**
+         * The queue count that the response reports so that the client can batch ordered messages (see
+         * {@link GroupQueues}); 0 if it reports none.
+         */
         private int groupQueues;
 
         private final AtomicInteger open = new AtomicInteger();
@@ -99,8 +105,6 @@ public final class SendMessage implements Publisher {
                 publish();
             }
         }
-
-        // ---- reading ----
 
         /** Scans the messages. Returns an error of the whole request; an error of one message is kept with it. */
         private Optional<BrokerError> readRequest() {
@@ -141,8 +145,6 @@ public final class SendMessage implements Publisher {
             return true;
         }
 
-        // ---- proposing ----
-
         private void publish() {
             open.set(1);
             topics.find(context, topicName, typeOfNewTopic(), found -> {
@@ -155,7 +157,7 @@ public final class SendMessage implements Publisher {
             });
         }
 
-        /** Messages in order need a topic of that type. */
+        /** Returns the type for an auto-created topic: ordered messages need a FIFO topic. */
         private TopicType typeOfNewTopic() {
             return delays.mayOrder() && messages.stream().anyMatch(SentMessage::isOrdered)
                     ? TopicType.FIFO
@@ -197,21 +199,24 @@ public final class SendMessage implements Publisher {
                                     + (topic.queueCount() - 1)));
         }
 
-        /** Without the user, another one could take the ids of messages before they are sent. */
+        /**
+         * Returns the producer name that scopes deduplication. The name includes the user, so that another user cannot
+         * claim the producer's message IDs in advance.
+         */
         private String client() {
             if (sender != 0) {
-                // Classic clients have another id at each replica.
+                // A remoting client has a different client ID at each replica.
                 return (delays.knowsUsers() ? context.identity().user() : "") + '#' + sender;
             }
             return delays.knowsUsers() ? context.client() : context.clientId();
         }
 
-        /** Uses the producer's choice if it made a valid one. */
+        /** Assigns a queue to each message, using the producer's choice if it is valid. */
         private void chooseQueues(TopicView topic) {
             int fallback = -1;
             for (SentMessage message : messages) {
                 if (message.isOrdered()) {
-                    // Clients do not agree where a group belongs.
+                    // Client libraries map message groups to queues differently, so the broker decides.
                     message.queueId = topic.queueOfGroup(message.groupHash);
                     continue;
                 }
@@ -242,7 +247,10 @@ public final class SendMessage implements Publisher {
             return parts;
         }
 
-        /** The last one of its queue, so that messages stay in order; a new one if that is full. */
+        /**
+         * Returns the last part of the message's queue, which preserves the order, or a new part if the last one is
+         * full.
+         */
         private Part partFor(SentMessage message, List<Part> parts) {
             for (int i = parts.size() - 1; i >= 0; i--) {
                 Part part = parts.get(i);
@@ -271,9 +279,7 @@ public final class SendMessage implements Publisher {
             entries.add(way, producer, share, nowMillis);
         }
 
-        // ---- answering ----
-
-        /** @param first where the part begins in its entry */
+        /** @param first the index of the part's first message within its log entry */
         private void committed(Part part, TopicView topic, PublishOutcome outcome, int first) {
             if (outcome instanceof PublishOutcome.NoSuchQueue) {
                 refuse(part.messages, TopicUse.missing(topicName));
@@ -292,7 +298,7 @@ public final class SendMessage implements Publisher {
             }
         }
 
-        /** It has no offset yet: the client gets a name for it. */
+        /** Gives a delayed or half message, which has no offset yet, its recall handle or transaction ID. */
         private void waits(SentMessage message, Until until, TopicView topic, long ticket) {
             Optional<String> name = Optional.of(
                     new RecallHandle(delays.brokerGroup(), topic.topicId(), until, ticket, message.id()).encode());
@@ -315,7 +321,7 @@ public final class SendMessage implements Publisher {
             }
         }
 
-        /** Those that are not refused already. */
+        /** Sets the error on each message that has none yet. */
         private static void refuse(List<SentMessage> concerned, BrokerError refusal) {
             for (SentMessage message : concerned) {
                 if (!message.isRefused()) {
@@ -325,7 +331,8 @@ public final class SendMessage implements Publisher {
         }
 
         /**
-         * One entry has its outcome; the last one answers. Repeating the whole request elsewhere stores nothing twice.
+         * Records that one entry has its outcome, and responds after the last entry. Retrying the whole request at
+         * another leader stores no duplicates.
          */
         private void close() {
             if (open.decrementAndGet() > 0) {
@@ -349,7 +356,10 @@ public final class SendMessage implements Publisher {
         }
     }
 
-    /** Messages for one queue that are stored together, as one entry: they all wait, or none does. */
+    /**
+     * The messages of a request that go to one queue in one log entry. Either all of them are pending (delayed or half
+     * messages), or none is.
+     */
     private static final class Part {
 
         final int queueId;
@@ -376,7 +386,7 @@ public final class SendMessage implements Publisher {
             messageBytes += message.length;
         }
 
-        /** Equal for those that can share a row of the state. */
+        /** Returns a key that is equal for messages that can share a row in the state store. */
         long waitsFor() {
             return messages.get(0)
                     .until

@@ -35,7 +35,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class SendTogether implements AtomicPublisher {
 
-    /** One entry takes them all. */
+    /** The maximum total size of the messages, which must fit into one log entry. */
     private static final int BYTES_MAX = 6 << 20;
 
     private static final int TOPICS_MAX = 100;

@@ -9,10 +9,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
-/** A message on its way into the log: where it is in the bytes of its request, and what becomes of it. */
+/** One message of a send request: its location in the request's bytes, and its result. */
 final class SentMessage {
 
-    /** In its request. */
+    /** The index of the message in its request. */
     final int number;
 
     final String topicName;
@@ -24,34 +24,34 @@ final class SentMessage {
     final int tagHash;
     final int groupHash;
 
-    /** Of messages that go to several topics together. */
+    /** The topic ID; set only in an atomic send, which can span topics. */
     int topicId;
 
-    /** The client's wish at first, which may be no queue of the topic. */
+    /** Initially the queue that the client requested, which may not exist; later the assigned queue. */
     int queueId;
 
-    /** Empty if it comes at once. */
+    /** The delivery condition of a delayed or half message; empty for immediate delivery. */
     Optional<Until> until;
 
-    /** Empty if it is stored in the end. */
+    /** The reason why the message was rejected; empty if it is accepted. */
     Optional<BrokerError> refusal;
 
-    /** In its queue. */
+    /** The queue offset of the stored message. */
     long offset;
 
-    /** For the offset ID that a remoting client gets. */
+    /** The topic's number in the offset ID that a remoting client receives. */
     int topicNumber;
 
-    /** By which the client can take it back while it waits for its time. */
+    /** The handle with which the client can recall a delayed message. */
     Optional<String> recallHandle = Optional.empty();
 
-    /** Of a half message; of any other the client hears the message id again. */
+    /** The transaction ID of a half message. For other messages, the response repeats the message ID instead. */
     Optional<String> transactionId = Optional.empty();
 
     /**
-     * The one that was just scanned.
+     * Captures the message that the scanner has just read.
      *
-     * @param remoting whether a remoting client sent it
+     * @param remoting whether a remoting client sent the message
      */
     SentMessage(MessageScan scan, int number, String topicName, boolean remoting) {
         this.number = number;

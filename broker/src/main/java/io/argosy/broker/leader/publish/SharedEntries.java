@@ -22,52 +22,56 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets calls share entries of the log, which is what a single message costs most. A call that is alone leaves at once.
- * Those that come while an entry of their lane is under way gather, and leave together when it has its outcome, or when
- * they fill an entry. Thread-safe.
+ * Combines concurrent sends into shared log entries, because the entry is the main cost of a single message. A send to
+ * an idle lane is proposed immediately. Sends that arrive while the lane has an entry in flight accumulate until that
+ * entry completes or they fill an entry. Thread-safe.
  *
- * <p>For maintainers. Entries of a lane are proposed in {@link Steps}, which keeps their order whichever thread comes
- * by. A lock and not a thread that owns the lanes: a call that is alone would pay for the change of thread.
+ * <p>{@link Steps} proposes the entries of a lane in order, on whichever thread is available. The class uses a lock
+ * instead of an owner thread, so that a lone send does not pay for a thread hand-off.
  */
 final class SharedEntries {
 
     private static final Logger log = LoggerFactory.getLogger(SharedEntries.class);
 
-    /** Of an entry that calls share. One call alone may bring more. */
+    /** The size limit of a shared entry. A single request may exceed it. */
     static final int ENTRY_BYTES = 256 << 10;
 
-    /** Of all lanes. Beyond this nothing waits, and the log's own bounds refuse what is too much. */
+    /**
+     * The limit of accumulated bytes in all lanes. Above it, sends are proposed immediately, and the log's own limits
+     * reject the excess.
+     */
     static final int GATHERED_BYTES_MAX = 8 << 20;
 
-    /** What a message that waits here keeps in memory beside its bytes, roughly. Also bounds those of an entry. */
+    /** The estimated heap overhead of an accumulated message. It also bounds the number of messages in an entry. */
     private static final int OVERHEAD_BYTES = 512;
 
     /**
-     * What has waited for longer goes back to its router. It may have been repeated at another leader meanwhile, and
-     * its ids are remembered only for a minute.
+     * The maximum wait in a lane, after which a send is returned to its router. The send may have been retried at
+     * another leader meanwhile, and message IDs are deduplicated for only a minute.
      */
     static final long WAIT_MILLIS_MAX = 10_000;
 
     /**
-     * Calls that are stored in the order in which they came.
+     * The key of a lane. Sends with the same key are stored in arrival order.
      *
-     * @param client as its connection is known
-     * @param waitsFor equal for messages that may wait in one entry, or need not wait
+     * @param client the client key of the connection
+     * @param waitsFor equal for pending messages that can share an entry, and for all messages with immediate delivery
      */
     record Way(String client, int topicId, int queueId, long waitsFor) {}
 
     /**
-     * What an entry says once for all of its messages.
+     * The producer identity, which a log entry stores once for all its messages.
      *
-     * @param name among whose messages repetitions are looked for
-     * @param user empty if it is not known
+     * @param name the scope within which messages are deduplicated
+     * @param user the producer's user; empty if it is unknown
      */
     record Producer(String name, String user) {}
 
     /**
-     * Messages of one call that are stored together. They were checked: only what befalls a whole entry can fail them.
+     * The messages of one request that are stored together. They are already validated, so they fail only if the whole
+     * entry fails.
      *
-     * @param listener hears what became of the entry, and where in it the first of the messages is; as for
+     * @param listener receives the entry's outcome and the index of the first message in the entry; called as in
      *     {@link Proposals#propose}
      */
     record Share(List<SentMessage> messages, int messageBytes, ObjIntConsumer<Outcome<PublishOutcome>> listener) {
@@ -80,8 +84,8 @@ final class SharedEntries {
     private final Proposals proposals;
     private final InstantSource clock;
 
-    // Guarded by this, as is all of a lane.
-    /** Only those in which something waits or is under way. */
+    // This object's lock guards the following fields and all lane state.
+    /** The lanes that have waiting sends or an entry in flight. */
     private final Map<Way, Lane> lanes = new HashMap<>();
 
     private long gatheredBytes;
@@ -91,7 +95,10 @@ final class SharedEntries {
         this.clock = clock;
     }
 
-    /** The caller holds no lock. */
+    /**
+     * Adds the messages to their lane, and proposes them unless they can wait for more. The caller must not hold a
+     * lock.
+     */
     void add(Way way, Producer producer, Share share, long nowMillis) {
         Lane lane;
         synchronized (this) {
@@ -112,12 +119,15 @@ final class SharedEntries {
 
         private final Way way;
         private final Steps steps = new Steps(SharedEntries.this, this::nextStep);
-        /** Only the last one takes more. */
+        /** The entries that are not proposed yet. Only the last one accepts more messages. */
         private final Deque<Gathered> waiting = new ArrayDeque<>(2);
 
         private int underWay;
 
-        /** An entry was lost with the leadership: what waits must not be stored before its repetition. */
+        /**
+         * Whether an entry was lost with the leadership. The waiting sends then fail too, so that they are not stored
+         * before the retry of the lost entry.
+         */
         private boolean interrupted;
 
         Lane(Way way) {
@@ -160,7 +170,7 @@ final class SharedEntries {
         }
     }
 
-    /** What becomes one entry. Does not change once it has left its lane. */
+    /** The sends that will form one log entry. Not modified after removal from the lane. */
     private static final class Gathered {
 
         private final Producer producer;
@@ -192,7 +202,7 @@ final class SharedEntries {
             return untils.isEmpty() ? batch.build() : new Hold(nowMillis, untils, batch.build(), producer.user);
         }
 
-        /** What befalls the answer to one call must not leave the others without theirs. */
+        /** Notifies each send of the outcome. An exception in one listener does not affect the others. */
         void tell(Outcome<PublishOutcome> outcome) {
             int first = 0;
             for (Share share : shares) {

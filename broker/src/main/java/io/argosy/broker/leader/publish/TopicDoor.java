@@ -32,12 +32,14 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * The way into a topic, at the leader: finds the one that messages go to, creates it for the first message if that is
- * allowed (D18), and says no while it takes none.
+ * Resolves the target topic of a send at the leader. It auto-creates the topic if that is allowed (D18), and rejects
+ * the send while the topic accepts no messages.
  */
 public final class TopicDoor {
 
-    /** One entry writes a row for each of them in each queue. */
+    /**
+     * The maximum number of consumer groups in a topic creation, because one entry writes a row per group and queue.
+     */
     private static final int READERS_MAX = 1000;
 
     private final Proposals proposals;
@@ -51,7 +53,7 @@ public final class TopicDoor {
     private final InstantSource clock;
     private final LongAdder lookups = new LongAdder();
 
-    /** For a broker group that is alone. */
+    /** Creates a resolver for a single broker group without access control. */
     public TopicDoor(
             Proposals proposals,
             TopicTable topics,
@@ -72,9 +74,9 @@ public final class TopicDoor {
     }
 
     /**
-     * @param retention of topics that this creates
-     * @param elsewhere knows the other broker groups: none of them may have the topic already
-     * @param maySpread whether the log may hold a {@link SpreadTopic}
+     * @param retention the retention period of auto-created topics
+     * @param elsewhere checks that no other broker group already hosts the topic
+     * @param maySpread whether the feature level allows a {@link SpreadTopic} command
      */
     public TopicDoor(
             Proposals proposals,
@@ -130,15 +132,16 @@ public final class TopicDoor {
     }
 
     /**
-     * Calls the listener once: at once, on the applier thread, or on that of {@link OtherPlaces}.
+     * Finds or auto-creates the topic. Calls the listener once: immediately, on the applier thread, or on a thread of
+     * {@link OtherPlaces}.
      *
-     * @param type of the topic if this creates it
+     * @param type the type of the topic if it is auto-created
      */
     void find(Caller caller, String name, TopicType type, Consumer<Outcome<TopicView>> listener) {
         find(caller, name, type, autoCreate.queueCount(), listener);
     }
 
-    /** @param queueCount of the topic if this creates it */
+    /** @param queueCount the number of queues if the topic is auto-created */
     public void find(
             Caller caller, String name, TopicType type, int queueCount, Consumer<Outcome<TopicView>> listener) {
         lookups.increment();
@@ -157,7 +160,7 @@ public final class TopicDoor {
         if (topic.isPresent()) {
             listener.accept(open(topic.get()));
         } else if (ResourceNames.isRetries(name)) {
-            create(caller, name, 1, type, listener); // Each broker group has its own.
+            create(caller, name, 1, type, listener); // Each broker group has its own retry topics.
         } else if (autoCreate.enabled() && ResourceNames.creatableBySend(name)) {
             elsewhere.whyNotHere(name, reason -> {
                 if (reason.isPresent()) {
@@ -172,13 +175,16 @@ public final class TopicDoor {
         }
     }
 
-    /** Whether it takes messages now. */
+    /** Returns the topic if it currently accepts messages, and otherwise a retriable failure. */
     private Outcome<TopicView> open(TopicView topic) {
         Optional<String> full = gate.closed(topic);
         return full.isPresent() ? new Outcome.Later<>(full.get()) : new Outcome.Done<>(topic);
     }
 
-    /** Consumer groups that read the topic in a dead broker group must not begin at its end here. */
+    /**
+     * Builds the command that creates the topic. Consumer groups that read the topic in a dead broker group are
+     * included, so that they do not start at the latest offset here.
+     */
     private Command creation(String name, int queueCount, TopicType type) {
         List<Reader> readers = elsewhere.formerReaders(name).stream()
                 .limit(READERS_MAX)

@@ -3,16 +3,19 @@ package io.argosy.broker.leader.publish;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.Optional;
 
-/** Whether messages are taken right now. Any thread, for each request: must be cheap. */
+/**
+ * Decides whether the broker currently accepts new messages. Implementations must be thread-safe and cheap, because
+ * every send calls them.
+ */
 @FunctionalInterface
 public interface WriteGate {
 
     WriteGate OPEN = Optional::empty;
 
-    /** Why no topic takes any, for the client to read; empty if they do. */
+    /** Returns the error text for clients if all topics reject messages; otherwise empty. */
     Optional<String> closed();
 
-    /** Why this topic takes none, although others do. */
+    /** Returns the error text for clients if this particular topic rejects messages; otherwise empty. */
     default Optional<String> closed(TopicView topic) {
         return Optional.empty();
     }

@@ -13,10 +13,16 @@ import java.util.function.Supplier;
  */
 final class CountedNames {
 
-    /** Listing visits all names of the broker group, so rejected requests must not repeat it each time. */
+    /**
+     * The minimum interval between listings. A listing visits all names of the broker group, so rejected requests must
+     * not repeat it each time.
+     */
     static final long LISTING_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** After this time without a request, the creation has failed or the request has created nothing. */
+    /**
+     * The lifetime of an unused reservation. After this time, the creation has failed or the request has created
+     * nothing.
+     */
     static final long RESERVATION_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** The time of the last request for each name that did not exist at the last listing. */

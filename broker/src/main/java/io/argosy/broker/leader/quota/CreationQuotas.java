@@ -68,7 +68,7 @@ public final class CreationQuotas implements Access {
         }
         Supplier<Set<String>> listing = () -> namesOf(identity.get().user(), counted.resource());
         boolean fits = own.get().names(quota).reserve(counted.name(), limit, listing, nanoClock.getAsLong());
-        // An earlier request may have created it meanwhile, and so used the last place itself.
+        // An earlier request may have created the same name meanwhile, and thereby used up the quota.
         return fits || !isNew(counted)
                 ? Optional.empty()
                 : Optional.of(
@@ -80,7 +80,10 @@ public final class CreationQuotas implements Access {
         return Right.to(Action.MANAGE, resource, name);
     }
 
-    /** An illegal name is not new: it is rejected later, with the reason. */
+    /**
+     * Returns whether the resource would be created. An invalid name does not count, because validation rejects it
+     * later with a specific error.
+     */
     private boolean isNew(Right counted) {
         return counted.resource() == Resource.TOPIC ? isNewTopic(counted.name()) : isNewGroup(counted.name());
     }

@@ -2,7 +2,7 @@ package io.argosy.broker.leader.quota;
 
 import io.argosy.wire.access.Quota;
 
-/** Where messages go, as the cluster sees it. */
+/** The direction of message traffic, from the cluster's point of view. */
 public enum Direction {
     IN(Quota.BYTES_IN, Quota.MESSAGES_IN),
     OUT(Quota.BYTES_OUT, Quota.MESSAGES_OUT);

@@ -2,13 +2,13 @@ package io.argosy.broker.leader.quota;
 
 import io.argosy.wire.access.Quota;
 
-/** Counts what quotas do to users. */
+/** Provides the metrics that count throttled and rejected requests per user and quota. */
 @FunctionalInterface
 public interface QuotaMeter {
 
-    /** Of one quota of one user; from now on it is shown. */
+    /** Registers and returns the counters for one quota of one user. */
     Counts of(String user, Quota quota);
 
-    /** To be run for each event. */
+    /** The actions that increment the counters of throttled and rejected requests. */
     record Counts(Runnable slowed, Runnable refused) {}
 }

@@ -3,20 +3,20 @@ package io.argosy.broker.leader.quota;
 import java.util.concurrent.TimeUnit;
 
 /**
- * So much a second. What is taken beyond that is a debt, which time pays off: until then the next one waits. So a
- * single message may be larger than what a second allows. Any thread.
+ * A token bucket that may go into debt. A request can exceed the per-second rate, and later requests then wait until
+ * the debt is repaid. A single message may therefore be larger than one second's allowance. Thread-safe.
  */
 final class Rate {
 
-    /** What was not used in the last second may still be. */
+    /** The burst allowance: unused capacity accumulates for at most one second. */
     private static final long SAVED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A large message and a tiny rate must not shut a user out for days. */
+    /** The maximum debt, so that a large message under a tiny rate does not block a user for days. */
     private static final long DEBT_MAX_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final double perNano;
 
-    /** When all that was taken is paid off. */
+    /** The time at which the debt is repaid. */
     private long paidNanos;
 
     Rate(long perSecond, long nowNanos) {
@@ -24,7 +24,7 @@ final class Rate {
         this.paidNanos = nowNanos - SAVED_NANOS;
     }
 
-    /** Until the next one may pass; 0 if it may now. */
+    /** Returns how long the next request must wait; 0 if it may proceed now. */
     synchronized long waitNanos(long nowNanos) {
         return Math.max(0, paidNanos - nowNanos);
     }

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The quotas of one user, shared by all of its clients. Any thread. */
+/** The quotas of one user, shared by all clients of that user. Thread-safe. */
 public final class UserQuota {
 
     private final String user;
@@ -20,19 +20,19 @@ public final class UserQuota {
     private final Map<Quota, Rate> rates = new EnumMap<>(Quota.class);
     private final Map<Quota, Counts> counts = new EnumMap<>(Quota.class);
 
-    /** Of batches that wait here for their turn. */
+    /** The total size of the user's throttled requests that wait on this replica. */
     private final AtomicLong waitingBytes = new AtomicLong();
 
-    /** To this broker; guarded by itself. */
+    /** The user's connections to this broker. Guarded by itself. */
     private final Set<ClientConnection> connections = new HashSet<>();
 
     private final CountedNames topics = new CountedNames();
     private final CountedNames groups = new CountedNames();
 
-    /** One that is used up, and for how long. */
+    /** An exhausted quota and the time until it allows traffic again. */
     public record UsedUp(Quota quota, long nanos) {}
 
-    /** @param limits of those quotas that the user has */
+    /** @param limits the limit of each quota that is set for the user */
     UserQuota(String user, Map<Quota, Long> limits, QuotaMeter meter, long nowNanos) {
         this.user = user;
         this.limits = Map.copyOf(limits);
@@ -68,7 +68,7 @@ public final class UserQuota {
                         + quota.label() + " N'");
     }
 
-    /** Empty if messages may pass now. */
+    /** Returns the exhausted rate quota with the longest wait; empty if messages may pass now. */
     public Optional<UsedUp> usedUp(Direction direction, long nowNanos) {
         long bytes = waitNanos(direction.bytes, nowNanos);
         long messages = waitNanos(direction.messages, nowNanos);
@@ -79,7 +79,7 @@ public final class UserQuota {
                 bytes > messages ? new UsedUp(direction.bytes, bytes) : new UsedUp(direction.messages, messages));
     }
 
-    /** The same for a stream, whose connection may be one too many. */
+    /** Returns the exhausted quota for a stream, checking the connection quota before the rate quotas. */
     public Optional<UsedUp> usedUp(Direction direction, ClientConnection connection, long nowNanos) {
         return admits(connection)
                 ? usedUp(direction, nowNanos)
@@ -91,7 +91,7 @@ public final class UserQuota {
         return rate == null ? 0 : rate.waitNanos(nowNanos);
     }
 
-    /** Messages pass: those after them may have to wait. */
+    /** Charges traffic to the rate quotas, which may delay later requests. */
     public void take(Direction direction, long messages, long bytes, long nowNanos) {
         take(direction.messages, messages, nowNanos);
         take(direction.bytes, bytes, nowNanos);
@@ -104,7 +104,10 @@ public final class UserQuota {
         }
     }
 
-    /** Whether a client of the user may use its connection: it counts from the first time until it ends. */
+    /**
+     * Returns whether the connection fits the user's connection quota. A connection counts from its first admission
+     * until it closes.
+     */
     public boolean admits(ClientConnection connection) {
         Long max = limits.get(Quota.CONNECTIONS);
         if (max == null) {
@@ -128,10 +131,10 @@ public final class UserQuota {
     }
 
     /**
-     * Whether batches may wait for their turn; then they count until {@link #waited}. One may always, however large it
-     * is.
+     * Returns whether a throttled request may wait; if so, its bytes count until {@link #waited} is called. One request
+     * may always wait, regardless of its size.
      *
-     * @param max of all that the user's clients have waiting
+     * @param max the limit on the waiting bytes of all clients of the user
      */
     public boolean mayWait(long bytes, long max) {
         long before = waitingBytes.getAndAdd(bytes);
@@ -146,12 +149,12 @@ public final class UserQuota {
         waitingBytes.addAndGet(-bytes);
     }
 
-    /** Something waits because of this quota. */
+    /** Counts a request that the quota has delayed. */
     public void slowed(Quota quota) {
         count(quota).slowed().run();
     }
 
-    /** Something is refused because of this quota. */
+    /** Counts a request that the quota has rejected, and returns its error. */
     public BrokerError refuse(Quota quota) {
         count(quota).refused().run();
         return new BrokerError(

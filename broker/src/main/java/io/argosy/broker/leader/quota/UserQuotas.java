@@ -20,28 +20,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The quotas of all users, as this replica knows them. They count while access control is on: before, no user is sure.
- * Any thread.
+ * This replica's view of the quotas of all users. Quotas apply only while access control is on, because users are not
+ * reliably identified otherwise. Thread-safe.
  */
 public final class UserQuotas {
 
     private static final Logger log = LoggerFactory.getLogger(UserQuotas.class);
 
     /**
-     * How long a client waits before it is refused, where it would ask again at once. Longer waits hold much memory.
+     * The delay before a rejection that the client would retry immediately. A longer delay would hold too much memory.
      */
     public static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** No user has any. */
+    /** An instance in which no user has a quota. */
     public static final UserQuotas NONE =
             new UserQuotas((user, quota) -> new QuotaMeter.Counts(() -> {}, () -> {}), () -> 0);
 
     private final QuotaMeter meter;
     private final LongSupplier nanoClock;
-    /** All that have any. */
+    /** All users that have a quota. */
     private Map<String, UserQuota> known = Map.of();
 
-    /** Those that count now. */
+    /** The quotas that are currently enforced; empty while access control is off. */
     private volatile Map<String, UserQuota> users = Map.of();
 
     public UserQuotas(QuotaMeter meter, LongSupplier nanoClock) {
@@ -49,7 +49,7 @@ public final class UserQuotas {
         this.nanoClock = nanoClock;
     }
 
-    /** From now on these count. */
+    /** Loads the quotas from the cluster settings, now and after each change. */
     public void follow(SharedSettings settings) {
         settings.onChange(() -> settings.current().ifPresent(this::learn));
         settings.current().ifPresent(this::learn);
@@ -91,12 +91,12 @@ public final class UserQuotas {
         return limits;
     }
 
-    /** Those of the client's user; empty if it has none. */
+    /** Returns the quotas of the caller's user; empty if the user has none. */
     public Optional<UserQuota> of(Caller caller) {
         return of(caller::identity);
     }
 
-    /** @param identity which costs something to find out, so that it is asked only if some user has quotas */
+    /** @param identity evaluated only if some user has a quota, because identifying a caller is not free */
     public Optional<UserQuota> of(Supplier<Identity> identity) {
         Map<String, UserQuota> now = users;
         return now.isEmpty()

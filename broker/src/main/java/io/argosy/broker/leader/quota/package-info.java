@@ -1,7 +1,7 @@
 /**
- * How much the clients of a user may send, get and open. Each replica counts for itself what passes through it: the
- * leader all sends and receives, any replica its connections and Fetch streams. Most users have no quota, and cost one
- * look at an empty table.
+ * Per-user quotas on traffic, connections, topics and consumer groups. Each replica counts its own traffic: the leader
+ * counts all sends and receives, and every replica counts its connections and Fetch streams. A user without quotas
+ * costs only one table lookup. All classes are thread-safe.
  */
 @NullMarked
 package io.argosy.broker.leader.quota;

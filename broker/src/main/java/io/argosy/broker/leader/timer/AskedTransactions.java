@@ -3,13 +3,16 @@ package io.argosy.broker.leader.timer;
 import io.argosy.broker.state.pending.WaitingMessage;
 
 /**
- * How far the questions about open transactions are, as far as this replica knows: only the leader does. Any thread.
+ * Reports the progress of the status checks of open transactions. Only the leader has this information. Thread-safe.
  */
 public interface AskedTransactions {
 
-    /** How often a producer got a question about it. */
+    /** Returns the number of status checks that producers have received for the transaction. */
     int checks(WaitingMessage half);
 
-    /** Until the next question is due, at least 1: it may wait for a producer. 0 if there is none. */
+    /**
+     * Returns the milliseconds until the next status check, or 0 if none remains. An overdue check, which may be
+     * waiting for a producer, gives 1.
+     */
     long nextCheckMillis(WaitingMessage half);
 }

@@ -7,7 +7,10 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** The reads of one pass over waiting messages: an entry that fails is tried once, not for each message. One thread. */
+/**
+ * Reads message bodies during one pass over pending messages. It remembers unreadable log entries, so that each is
+ * tried once instead of once per message. Not thread-safe.
+ */
 final class BodyReads {
 
     private final WaitingBodies bodies;
@@ -17,7 +20,7 @@ final class BodyReads {
         this.bodies = bodies;
     }
 
-    /** As {@link WaitingBodies#whole}. */
+    /** Loads the message like {@link WaitingBodies#whole}, but fails immediately if its entry has already failed. */
     Optional<WaitingMessage> whole(WaitingMessage message) {
         UnreadableException before = failed.get(message.logIndex());
         if (before != null && message.isInLog()) {
@@ -35,7 +38,7 @@ final class BodyReads {
         return failed.size();
     }
 
-    /** The first one, for the log. */
+    /** Returns the text of the first read failure, for logging. */
     Optional<String> failure() {
         return failed.values().stream().findFirst().map(e -> String.valueOf(e.getMessage()));
     }

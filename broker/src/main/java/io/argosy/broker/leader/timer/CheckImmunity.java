@@ -15,7 +15,10 @@ final class CheckImmunity {
 
     private CheckImmunity() {}
 
-    /** At least {@link OrphanChecks#FIRST_MILLIS}, which also applies if the property is not a number. */
+    /**
+     * Returns the immunity time, which is at least {@link OrphanChecks#FIRST_MILLIS}. That minimum also applies if the
+     * property is not a number.
+     */
     static long millisOf(EditableMessage half) {
         long millis = half.transactionRecoveryDuration()
                 .map(asked -> millis(asked.getSeconds()) + asked.getNanos() / 1_000_000)

@@ -10,12 +10,15 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/** When messages may be delivered later than now. */
+/**
+ * Decides whether a delayed or half message is accepted, based on its delivery time, the feature level and the number
+ * of pending messages.
+ */
 public final class Delays {
 
     static final Duration MAX = Duration.ofDays(366);
 
-    /** A replica keeps what waits in its state: this bounds it. */
+    /** The limit on pending messages, which bounds their space in each replica's state store. */
     private static final long MESSAGES_MAX = 10_000_000;
 
     private static final long BYTES_MAX = 32L << 30;
@@ -27,7 +30,7 @@ public final class Delays {
     private final long messagesMax;
     private final long bytesMax;
 
-    /** @param clockIsCompared whether a wrong clock would be known by now */
+    /** @param clockIsCompared whether the clock skew check has run, so that a wrong clock would have been detected */
     public Delays(String brokerGroup, FeatureLevel features, WaitingMessages waiting, BooleanSupplier clockIsCompared) {
         this(brokerGroup, features, waiting, clockIsCompared, MESSAGES_MAX, BYTES_MAX);
     }
@@ -51,27 +54,30 @@ public final class Delays {
         return brokerGroup;
     }
 
-    /** Whether all replicas know topics whose messages come in order. */
+    /** Returns whether all replicas support FIFO topics. */
     public boolean mayOrder() {
         return features.isOn(Feature.ORDER);
     }
 
-    /** Whether all replicas know compact batches with message groups. */
+    /** Returns whether all replicas support compact batches with message groups. */
     public boolean mayOrderInBatches() {
         return features.isOn(Feature.BATCH_VERSION_2);
     }
 
-    /** Whether all replicas tell the clients of users apart. */
+    /** Returns whether all replicas distinguish clients by their user. */
     public boolean knowsUsers() {
         return features.isOn(Feature.USERS_OF_CLIENTS);
     }
 
-    /** Whether there is still something to wait for; a time that seems to be over counts until that is certain. */
+    /**
+     * Returns whether the message must be stored as pending. A delivery time in the past still counts until the clock
+     * has been checked.
+     */
     public boolean waits(Until until, long nowMillis) {
         return !(until instanceof Until.Time time) || time.millis() > nowMillis || !clockIsCompared.getAsBoolean();
     }
 
-    /** Why no message may wait now. */
+    /** Returns the error if the broker currently accepts no pending messages at all. */
     Optional<BrokerError> closed() {
         Optional<String> lacks = features.lacks(Feature.DELAY);
         if (lacks.isPresent()) {
@@ -85,7 +91,7 @@ public final class Delays {
                 : Optional.empty();
     }
 
-    /** Why no message may wait for that. */
+    /** Returns the error if a message with this delivery condition cannot be accepted. */
     public Optional<BrokerError> problem(Until until, long nowMillis) {
         return until instanceof Until.Time time && time.millis() > nowMillis + MAX.toMillis()
                 ? Optional.of(new BrokerError(

@@ -28,22 +28,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets waiting messages into their queues when their time has come, while this replica leads. An earlier leader may
- * have done so already: the entry names the message, and does nothing if that does not wait any more. On a thread of
- * its own, which reads the state and the log.
+ * Moves delayed messages into their queues when they are due, while this replica is the leader. A release entry names
+ * its messages and has no effect if an earlier leader has already released them. Runs on its own thread, which reads
+ * the state store and the log.
  */
 public final class DueMessages implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(DueMessages.class);
 
     private static final int LOOK_MAX = 8192;
-    /** The due messages may be much smaller than the average of all that wait. */
+    /** The minimum scan size, because the due messages may be much smaller than the average pending message. */
     private static final int LOOK_MIN = 256;
 
     private static final long RETRY_MILLIS = 100;
-    /** So often a new leader looks whether its clock was compared with others, for two seconds in all. */
+    /** The number of times that a new leader waits for the clock skew check; two seconds in total. */
     private static final int COMPARISONS_MAX = 20;
-    /** The wall clock may be set meanwhile. */
+    /** The maximum interval between scans, because the wall clock may be adjusted. */
     private static final long LOOK_AGAIN_MILLIS = 1000;
 
     private static final Due BEGINNING = new Due(0, 0);
@@ -59,16 +59,16 @@ public final class DueMessages implements AutoCloseable {
     private final BooleanSupplier clockIsCompared;
     private final Timer timer;
 
-    // On the thread.
+    // The following fields are accessed only on the timer thread.
     private final TreeSet<Due> underWay = new TreeSet<>(ORDER);
     private final ReleasePacer pacer;
-    /** All before it is under way, done or unread, so scans of the store begin here and leave out what was delivered. */
+    /** The start of the next scan. All earlier messages are in flight, released or unreadable. */
     private Due lookedTo = BEGINNING;
-    /** The first one that was passed over because its entry cannot be read. */
+    /** The earliest message that was skipped because its log entry is unreadable. */
     private Optional<Due> firstUnread = Optional.empty();
 
     private boolean goesBack;
-    /** A proposal has failed since the last scan, so the next scan waits for the retry alarm. */
+    /** Whether a proposal has failed since the last scan, so that the next scan waits for the retry timer. */
     private boolean rejected;
 
     private boolean leading;
@@ -77,8 +77,8 @@ public final class DueMessages implements AutoCloseable {
     private long alarmMillis = Long.MAX_VALUE;
 
     /**
-     * @param clockIsCompared whether a wrong clock would be known by now
-     * @param sendCount grows with each send request of a producer; a backlog of releases yields to these
+     * @param clockIsCompared whether the clock skew check has run, so that a wrong clock would have been detected
+     * @param sendCount a counter of send requests; a backlog of releases yields to sends
      */
     public DueMessages(
             Proposals proposals,
@@ -105,9 +105,9 @@ public final class DueMessages implements AutoCloseable {
     }
 
     /**
-     * Looks now, and not when its alarm rings. Any thread.
+     * Triggers a scan without waiting for the timer. Thread-safe.
      *
-     * @return whether all that was due at the time is in its queue
+     * @return whether all messages that were due at the given time are in their queues
      */
     public boolean deliverWhatIsDue(Instant time) {
         execute(this::look);
@@ -146,7 +146,7 @@ public final class DueMessages implements AutoCloseable {
         boolean leads = leadership.view().self();
         if (leads != leading) {
             leading = leads;
-            // A snapshot may have brought messages meanwhile, without a call of held().
+            // A snapshot may have added messages without a call of held().
             lookedTo = BEGINNING;
             comparisonsLeft = COMPARISONS_MAX;
         }
@@ -196,14 +196,16 @@ public final class DueMessages implements AutoCloseable {
         }
     }
 
-    /** Estimates from the average size, so that a scan does not visit many messages that it cannot release. */
+    /**
+     * Estimates how many messages fit into the free bytes, so that a scan does not visit many that it cannot release.
+     */
     private long messagesThatFit(long freeBytes) {
         WaitingMessages.Totals totals = waiting.totals();
         long averageBytes = Math.max(0, totals.bytes()) / Math.max(1, totals.messages());
         return Math.max(LOOK_MIN, Math.min(LOOK_MAX, freeBytes / ReleasePacer.charge(1, averageBytes)));
     }
 
-    /** @return the first message that did not fit into the free bytes */
+    /** Proposes the release of the due messages, and returns the first one that did not fit into the free bytes. */
     private Optional<Due> release(List<Due> due, long freeBytes, long nowMillis) {
         Releases releases = new Releases(nowMillis, this::propose);
         List<Due> over = new ArrayList<>();
@@ -222,7 +224,7 @@ public final class DueMessages implements AutoCloseable {
             } catch (StoreClosedException e) {
                 throw e;
             } catch (RuntimeException e) {
-                // Whatever it is: those before it count as under way, and must be proposed.
+                // Continue after any failure: the earlier messages are marked as in flight and must still be proposed.
                 if (firstUnread.isEmpty()) {
                     log.warn("delayed messages are overdue, retrying reason={}", e.toString());
                 }
@@ -231,7 +233,7 @@ public final class DueMessages implements AutoCloseable {
                 continue;
             }
             if (found.isEmpty()) {
-                continue; // Delivered between two looks.
+                continue; // The message was released since the scan.
             }
             WaitingMessage message = found.get();
             underWay.add(next);
@@ -251,7 +253,10 @@ public final class DueMessages implements AutoCloseable {
         return left;
     }
 
-    /** Only after a look has reached the present: however many cannot be read, those after them have their turn. */
+    /**
+     * Schedules a retry of unreadable messages. Called only after a scan has reached the present, so that they cannot
+     * starve later messages.
+     */
     private void goBackLater() {
         if (firstUnread.isPresent() && !goesBack) {
             goesBack = true;

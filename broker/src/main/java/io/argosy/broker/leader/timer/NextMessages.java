@@ -9,9 +9,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * The messages that are delivered next, as applied here.
+ * The delayed messages that are due next, according to this replica's applied state.
  *
- * @param lookedToMillis if there were too many to look at them all: those due later are not among them
+ * @param lookedToMillis present if the scan limit was reached; messages that are due later are not included
  */
 public record NextMessages<T>(List<T> messages, OptionalLong lookedToMillis) {
 
@@ -20,12 +20,13 @@ public record NextMessages<T>(List<T> messages, OptionalLong lookedToMillis) {
     }
 
     /**
-     * Reads them from the store.
+     * Reads the next delayed messages from the state store.
      *
-     * @param wanted tells which of them
-     * @param told what is kept of each: with their bodies, a list of large messages would not fit into memory
-     * @param max as many as that at most
-     * @param looksMax of all topics: few may be those of one
+     * @param wanted selects the messages
+     * @param told extracts the data to keep, because a list of large messages with their bodies would not fit into
+     *     memory
+     * @param max the maximum size of the result
+     * @param looksMax the maximum number of messages to scan, across all topics
      */
     public static <T> NextMessages<T> of(
             WaitingMessages waiting,

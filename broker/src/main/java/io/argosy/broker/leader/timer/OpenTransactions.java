@@ -18,25 +18,25 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * How often producers were asked about transactions, and when they are asked again: the tickets, never the messages. A
- * topic is looked through as its producers can be asked; so a transaction without a producer costs nothing here. One
- * thread changes it, any thread reads {@link #progress}.
+ * Tracks the number of status checks and the next check time of open transactions. It stores tickets, never messages. A
+ * topic is scanned only when one of its producers is connected, so a transaction without a producer uses no memory. One
+ * thread modifies this object; any thread may call {@link #progress}.
  */
 final class OpenTransactions {
 
-    /** Of heap, for each transaction that a producer is being asked about. */
+    /** The estimated heap size of one tracked transaction. */
     static final int TRANSACTION_BYTES = 256;
 
     /**
-     * Transactions of one topic that wait in memory for their first check. Later ones of that topic stay in the store
-     * meanwhile, so that a producer with a long check immunity does not take the memory that other topics need.
+     * The maximum number of transactions of one topic that wait in memory for their first check. Later ones stay in the
+     * store, so that a producer with a long check immunity does not take the memory that other topics need.
      */
     static final int IMMUNE_MAX = 2000;
 
-    /** Then the questions to a topic's producers may be forgotten, if others need the memory. */
+    /** The time without a producer after which a topic's tracked transactions may be evicted to free memory. */
     private static final long UNWANTED_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
-    /** How far the questions about a transaction are. */
+    /** The number of status checks sent for a transaction, and the time of the next one. */
     record Progress(int checks, long nextMillis) {}
 
     private static final class Open {
@@ -45,9 +45,9 @@ final class OpenTransactions {
         final WorkingMemory.Account charged;
         volatile int checks;
         volatile long nextMillis;
-        /** A replica has the question, and has not said that a producer got it. */
+        /** Whether a replica has taken the status check and has not yet confirmed its delivery to a producer. */
         boolean given;
-        /** The end of its check immunity; 0 if it has none, or that is over. */
+        /** The end of the check immunity; 0 if there is none or it has expired. */
         volatile long immuneUntilMillis;
 
         Open(long ticket, Topic topic, WorkingMemory.Account charged) {
@@ -58,7 +58,7 @@ final class OpenTransactions {
     }
 
     private static final class Topic {
-        /** All before this were looked at: those that are not in memory were asked about for the last time. */
+        /** The scan position. Earlier transactions that are not in memory have had their last status check. */
         volatile Due lookedTo = new Due(0, 0);
 
         final TreeSet<Open> queue = new TreeSet<>(
@@ -67,7 +67,9 @@ final class OpenTransactions {
         int immune;
     }
 
-    /** The replica that wants questions waits; the next time it goes on where this ended. */
+    /**
+     * The time limit of a scan, because the requesting replica is waiting. The next scan resumes at the same position.
+     */
     private static final long LOOK_MILLIS_MAX = 500;
 
     private final WaitingMessages waiting;
@@ -82,7 +84,7 @@ final class OpenTransactions {
         this.clock = clock;
     }
 
-    /** Any thread. */
+    /** Returns the status check progress of a transaction. Thread-safe. */
     Progress progress(WaitingMessage half) {
         Open open = byTicket.get(half.ticket());
         if (open != null) {
@@ -100,11 +102,11 @@ final class OpenTransactions {
     }
 
     /**
-     * Gives the half messages of these topics that producers should be asked about now: first those that were never
-     * asked about, so that each has its first question before others have their second.
+     * Passes the half messages of these topics that are due for a status check to the taker. Unchecked transactions
+     * come first, so that each gets its first check before any gets its second.
      *
-     * @param patienceMillis after that it is given again, unless {@link #asked} is called before
-     * @param taker returns false once it has enough
+     * @param patienceMillis the time after which a message is offered again, unless {@link #asked} is called first
+     * @param taker returns false when it accepts no more messages
      */
     void give(Set<Integer> topicIds, long patienceMillis, Predicate<WaitingMessage> taker) {
         long nowMillis = clock.millis();
@@ -153,7 +155,7 @@ final class OpenTransactions {
                     if (!half.get().user().isEmpty()) {
                         overShare.add(half.get().topicId());
                     }
-                    return false; // Until others have ended.
+                    return false; // The scan resumes when other transactions have ended and freed memory.
                 }
                 Open open = new Open(due.ticket(), topic, share);
                 byTicket.put(due.ticket(), open);
@@ -191,7 +193,7 @@ final class OpenTransactions {
         return share.take(TRANSACTION_BYTES);
     }
 
-    /** One of each topic in turn. */
+    /** Offers the transactions that are due for another check, round-robin across the topics. */
     private void giveAgain(
             Map<Integer, Topic> wanted, long nowMillis, long againMillis, Predicate<WaitingMessage> taker) {
         HashSet<Topic> left = new HashSet<>(wanted.values());
@@ -221,11 +223,11 @@ final class OpenTransactions {
         }
     }
 
-    /** A producer got the question. */
+    /** Records that a producer has received the status check. */
     void asked(long ticket) {
         Open open = byTicket.get(ticket);
         if (open == null || !open.given) {
-            return; // It was told twice, or the transaction has ended.
+            return; // The report is a duplicate, or the transaction has ended.
         }
         open.given = false;
         int checks = open.checks + 1;
@@ -237,7 +239,9 @@ final class OpenTransactions {
         }
     }
 
-    /** No producer that may be asked is at the replica that it was given to: the next one may have it at once. */
+    /**
+     * Makes the check immediately available to other replicas, because the requesting replica has no eligible producer.
+     */
     void leave(long ticket) {
         Open open = byTicket.get(ticket);
         if (open != null) {
@@ -247,8 +251,8 @@ final class OpenTransactions {
     }
 
     /**
-     * The transaction must not be checked before that time. Most such transactions end long before, so it is looked at
-     * again at the usual interval to free its memory.
+     * Defers the status check until the given time. Most such transactions end much earlier, so the transaction is
+     * revisited at the usual interval to free its memory.
      */
     void postpone(long ticket, long untilMillis) {
         Open open = byTicket.get(ticket);

@@ -35,31 +35,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What producers are asked about transactions that have not ended: first after 6 s or the {@link CheckImmunity}
- * of the message, then 30 s after each question. The replicas that are connected to producers fetch as many
- * questions as these take, and tell which ones they got; only those count. What the leader knows of it goes with its
- * term: the next one begins again.
+ * Creates the status checks for open transactions. The first check is due after 6 s or the message's
+ * {@link CheckImmunity}, and each further check 30 s after the previous one. Replicas poll for checks on behalf of
+ * their producers and report which ones they delivered; only delivered checks count. The counts are not replicated, so
+ * a new leader starts from zero.
  */
 public final class OrphanChecks implements QuestionSource, AskedTransactions, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(OrphanChecks.class);
 
-    /** Of a transaction before the first question. */
+    /** The age of a transaction at its first status check. */
     public static final long FIRST_MILLIS = TimeUnit.SECONDS.toMillis(6);
 
     static final long NEXT_MILLIS = TimeUnit.SECONDS.toMillis(30);
-    /** As often as the official broker asks. */
+    /** The maximum number of status checks per transaction, as in RocketMQ. */
     public static final int CHECKS = 15;
 
     /**
-     * A replica that takes questions tells within that time which ones were asked, if it lives and its producers read.
+     * The time within which a healthy replica reports the delivery of a status check. Afterwards the check is offered
+     * again.
      */
     static final long GIVEN_MILLIS = TimeUnit.SECONDS.toMillis(10);
 
     /** The user property that numbers the checks of a transaction, from 1. */
     static final String CHECK_TIMES = "TRANSACTION_CHECK_TIMES";
 
-    /** In one answer to a replica: much less than a frame may have, but for a single message that is larger. */
+    /**
+     * The size limit of the checks in one response to a replica, well below the frame limit. The last message may
+     * exceed it.
+     */
     private static final int ANSWER_BYTES_MAX = 1 << 20;
 
     private static final int ANSWER_QUESTIONS_MAX = 1000;
@@ -75,7 +79,7 @@ public final class OrphanChecks implements QuestionSource, AskedTransactions, Au
     private final OpenTransactions open;
     private View ledAs = View.NONE;
 
-    /** @param memory for the tickets of those that are being asked about */
+    /** @param memory the budget for tracking open transactions */
     public OrphanChecks(
             String brokerGroup,
             Leadership leadership,
@@ -100,7 +104,8 @@ public final class OrphanChecks implements QuestionSource, AskedTransactions, Au
     }
 
     /**
-     * Whether a half message is so old that an operator should look at it: by then all questions could have been asked.
+     * Returns whether a half message is old enough to have had all its status checks, so that an operator should
+     * inspect it.
      */
     public static boolean isParked(long ageMillis) {
         return ageMillis > FIRST_MILLIS + CHECKS * NEXT_MILLIS;
@@ -129,7 +134,7 @@ public final class OrphanChecks implements QuestionSource, AskedTransactions, Au
         return Math.max(1, nextMillis - clock.millis());
     }
 
-    /** @param half with its bytes */
+    /** @param half a half message whose bytes are loaded */
     private static long firstCheckMillis(WaitingMessage half) {
         try {
             return half.dueMillis()
@@ -139,7 +144,7 @@ public final class OrphanChecks implements QuestionSource, AskedTransactions, Au
         }
     }
 
-    /** A new leader knows nothing of what the last one asked, and this one nothing of what others did since it led. */
+    /** Discards the check progress after a leadership change, because other leaders may have sent checks meanwhile. */
     private void follow() {
         View view = leadership.view();
         if (!view.equals(ledAs)) {
@@ -168,7 +173,7 @@ public final class OrphanChecks implements QuestionSource, AskedTransactions, Au
     }
 
     private void give(ClientReport report, List<ProducerQuestion> questions) {
-        // An older replica does not say which producers it has, nor whether it asked: it gets each question every 30 s.
+        // An older replica reports neither its producers nor its deliveries, so it gets every check every 30 s.
         Set<Integer> wanted = report.getTellsAsked()
                 ? report.getProducerTopicsList().stream()
                         .flatMap(name -> topics.topic(name).stream())
@@ -193,7 +198,7 @@ public final class OrphanChecks implements QuestionSource, AskedTransactions, Au
             try {
                 whole = reads.whole(half).filter(WaitingMessage::isPending);
             } catch (WaitingBodies.UnreadableException e) {
-                // It counts as no question, and is given again.
+                // The check does not count, and is offered again later.
                 return reads.failedEntries() < ANSWER_QUESTIONS_MAX;
             }
             long firstMillis = whole.map(OrphanChecks::firstCheckMillis).orElse(0L);
@@ -203,7 +208,7 @@ public final class OrphanChecks implements QuestionSource, AskedTransactions, Au
             }
             Optional<ProducerQuestion> question = whole.flatMap(this::question);
             if (question.isEmpty()) {
-                open.asked(half.ticket()); // Another time it could not be read either: there is an end to that.
+                open.asked(half.ticket()); // Count the check, so that an unparsable message is not retried forever.
             }
             question.ifPresent(questions::add);
             bytes[0] += question.map(each -> each.getCommand().size()).orElse(0);
@@ -219,7 +224,7 @@ public final class OrphanChecks implements QuestionSource, AskedTransactions, Au
             return Optional.empty();
         }
         try {
-            // Clients look at it as at one that they receive.
+            // Clients decode the half message like a delivered message.
             DeliveryFacts facts =
                     new DeliveryFacts("", half.queueId(), 0, half.dueMillis(), Optional.empty(), 1, Optional.empty());
             EditableMessage message = EditableMessage.parse(

@@ -13,7 +13,7 @@ final class ReleasePacer {
 
     static final long WINDOW_BYTES = 8 << 20;
 
-    /** Bounds the releases that a send can find ahead of it in the log. */
+    /** The window while producers send. It bounds the releases that can precede a send in the log. */
     static final long SHARED_WINDOW_BYTES = 2 << 20;
 
     /** Bounds the pause, so that producers that saturate the log cannot starve releases. */
@@ -22,7 +22,7 @@ final class ReleasePacer {
     /** Producers count as idle when no send was noticed for this long. */
     static final long IDLE_MILLIS = 50;
 
-    /** The charge for a message beside its bytes, which bounds the number of small messages in flight. */
+    /** The bytes charged per message in addition to its size, which bounds the number of small messages in flight. */
     static final int MESSAGE_OVERHEAD_BYTES = 256;
 
     private final LongSupplier sendCount;
@@ -80,7 +80,7 @@ final class ReleasePacer {
         return remaining(idleFromMillis - nowMillis, IDLE_MILLIS) > 0;
     }
 
-    /** A period that would last longer than its maximum is over: the wall clock was set back. */
+    /** Returns the remaining time of a period, or 0 if it exceeds the maximum because the wall clock was set back. */
     private static long remaining(long millis, long millisMax) {
         return millis > 0 && millis <= millisMax ? millis : 0;
     }

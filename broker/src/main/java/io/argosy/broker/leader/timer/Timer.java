@@ -6,13 +6,13 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** One thread, and tasks that it does later. */
+/** A single thread that runs tasks immediately or after a delay. */
 public interface Timer extends AutoCloseable {
 
-    /** Any thread; does nothing once this is closed. */
+    /** Submits a task from any thread. Does nothing after {@link #close}. */
     void execute(Runnable task);
 
-    /** @return takes it back, if it has not begun */
+    /** Schedules a task, and returns an action that cancels the task unless it has started. */
     Runnable after(long millis, Runnable task);
 
     @Override

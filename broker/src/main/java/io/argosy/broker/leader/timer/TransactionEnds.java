@@ -30,31 +30,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends transactions at the leader: a half message gets its place in its queue, or is never delivered. What the log says
- * first holds; the same outcome may be told again for some minutes, the opposite one is refused. Thread-safe.
+ * Commits and rolls back transactions at the leader. A commit enqueues the half message, and a rollback discards it.
+ * The first resolution in the log wins: for some minutes, the same resolution can be retried and the opposite one is
+ * rejected. Thread-safe.
  *
- * <p>An end alone goes its way at once. Those that come while a few rounds are under way wait for the next one: so they
- * share entries of the log, which is what an end costs most.
+ * <p>A lone request is processed immediately. While the maximum number of rounds is in flight, requests wait for the
+ * next round and then share log entries, which are the main cost of ending a transaction.
  */
 public final class TransactionEnds {
 
     private static final int ROUNDS_MAX = 4;
     private static final int ROUND_ENDS_MAX = 1024;
-    /** What more is asked while the log or the state stands still is refused. */
+    /** The queue limit. Further requests are rejected while the log or the state machine is stalled. */
     private static final int ASKED_MAX = 100_000;
 
     private static final Logger log = LoggerFactory.getLogger(TransactionEnds.class);
 
-    /** What became of it. */
+    /** The result of a commit or rollback. */
     public enum Ended {
         DONE,
-        /** It had ended the other way. */
+        /** The transaction has already ended with the opposite resolution. */
         OPPOSITE,
         UNKNOWN_TRANSACTION,
-        /** It is one of another broker group. */
+        /** The transaction belongs to another broker group. */
         ELSEWHERE,
         BUSY,
-        /** This leader cannot read its message now. */
+        /** This leader currently cannot read the half message. */
         UNREADABLE,
         NOT_LEADER,
         OUTCOME_UNKNOWN
@@ -75,7 +76,7 @@ public final class TransactionEnds {
     private final Deque<End> asked = new ArrayDeque<>();
     private int rounds;
 
-    /** @param workers may read the state and the log */
+    /** @param workers an executor whose tasks may read the state store and the log */
     public TransactionEnds(
             String brokerGroup,
             Proposals proposals,
@@ -91,9 +92,9 @@ public final class TransactionEnds {
         this.workers = workers;
     }
 
-    /** For clients and for operators. Any thread. */
+    /** Commits or rolls back one transaction for a client or an operator. Thread-safe. */
     public void end(RecallHandle id, boolean commit, Consumer<Ended> answer) {
-        // Here, the same ticket would name another transaction.
+        // In this broker group, the same ticket would identify a different transaction.
         if (!id.brokerGroup().equals(brokerGroup)) {
             answer.accept(Ended.ELSEWHERE);
             return;
@@ -117,9 +118,10 @@ public final class TransactionEnds {
     }
 
     /**
-     * The same for tickets that follow each other. If they commit all of a compact batch, that is released as it is.
+     * Ends transactions with consecutive tickets. If the range commits a whole compact batch, the batch is enqueued
+     * unchanged.
      *
-     * @param answer called once for each, with its number in the run
+     * @param answer called once per transaction, with its index in the range
      */
     void end(String ofGroup, TicketRange run, ObjIntConsumer<Ended> answer) {
         Runnable singly = () -> {
@@ -130,7 +132,7 @@ public final class TransactionEnds {
                 end(id, run.commit(), ended -> answer.accept(ended, number));
             }
         };
-        // One alone is better off in an entry that it shares with others.
+        // A single transaction is cheaper in a log entry that it shares with others.
         if (run.commit() && run.count() > 1 && ofGroup.equals(brokerGroup)) {
             workers.execute(() -> commitWhole(run, answer, singly));
         } else {
@@ -138,7 +140,10 @@ public final class TransactionEnds {
         }
     }
 
-    /** Only a short cut: unless it commits every one of them, each finds out for itself how it has ended. */
+    /**
+     * Tries to commit a whole batch with one entry. Unless that commits every message, each transaction is then
+     * resolved individually.
+     */
     private void commitWhole(TicketRange run, ObjIntConsumer<Ended> answer, Runnable singly) {
         Optional<CompactBatch> batch = wholeBatch(run);
         if (batch.isEmpty()) {
@@ -168,7 +173,8 @@ public final class TransactionEnds {
                     .flatMap(first -> bodies.batch(first.logIndex()).compact())
                     .filter(batch -> batch.count() == run.count());
         } catch (RuntimeException e) {
-            // They may have been kept meanwhile. If not, each meets this again and answers for it.
+            // Retention may have moved the messages to the state store. Otherwise each transaction hits this error
+            // again and reports it.
             log.debug("a batch cannot be released unchanged ticket={}", run.firstTicket(), e);
             return Optional.empty();
         }
@@ -189,14 +195,17 @@ public final class TransactionEnds {
         new Round(ends).begin();
     }
 
-    /** Its entries are proposed together. The next round may begin when all of them have their outcome. */
+    /**
+     * A set of resolutions whose entries are proposed together. The next round may begin when all entries have an
+     * outcome.
+     */
     private final class Round {
 
         private final List<Decision> decisions;
         private final Map<Decision, List<Consumer<Ended>>> unanswered;
         private final long nowMillis = clock.millis();
         private final BodyReads reads = new BodyReads(bodies);
-        /** Entries without an outcome, and one for the round itself until all are proposed. */
+        /** The number of entries without an outcome, plus one until the round has proposed all its entries. */
         private final AtomicInteger open = new AtomicInteger(1);
 
         Round(Map<Decision, List<Consumer<Ended>>> ends) {
@@ -237,8 +246,8 @@ public final class TransactionEnds {
         }
 
         /**
-         * Its producer gives the transaction up if there is none, and a leader that was replaced without noticing lacks
-         * the newest ones.
+         * Confirms the leadership before reporting an unknown transaction. The producer gives up on that error, and a
+         * stale leader lacks the newest transactions.
          */
         private void answerOnceConfirmed(Decision decision) {
             open.incrementAndGet();
@@ -248,7 +257,7 @@ public final class TransactionEnds {
                             (index, failure) -> {
                                 try {
                                     carefully(decision, () -> {
-                                        // If it is there by now, the call comes again and finds it.
+                                        // If the transaction exists by now, the request is retried and finds it.
                                         boolean comesAgain = failure != null
                                                 || find(decision).isPresent();
                                         answer(decision, comesAgain ? Ended.NOT_LEADER : Ended.UNKNOWN_TRANSACTION);
@@ -264,7 +273,10 @@ public final class TransactionEnds {
             return waiting.find(decision.ticket).filter(message -> message.topicId() == decision.topicId);
         }
 
-        /** What befalls one must not leave the others without an answer. */
+        /**
+         * Runs the task for one transaction. A failure is reported for that transaction only, so the others still get a
+         * response.
+         */
         private void carefully(Decision decision, Runnable task) {
             try {
                 task.run();
@@ -295,7 +307,7 @@ public final class TransactionEnds {
 
         private Ended ended(Decision decision, Proposals.Outcome<?> outcome) {
             if (outcome.isDone()) {
-                // Another entry may have ended it meanwhile: the state says how.
+                // Another entry may have ended the transaction first, so read the resolution from the state.
                 return judge(find(decision), decision.commit);
             }
             return undone(outcome);

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gets questions for the producers that are connected here from the leader, which may be this replica: once a second,
- * and at once again while there are some. On the thread of the timers.
+ * Polls the leader, which may be this replica, for transaction status checks for the locally connected producers. It
+ * polls once a second, and again immediately after delivering checks. Runs on the timer thread.
  */
 final class AskedProducers {
 
@@ -31,11 +31,11 @@ final class AskedProducers {
     private final Function<ReplicaId, RelayLink> links;
     private final Timers timers;
 
-    /** Whose questions these were. */
+    /** The leadership view to which the last status checks belong. */
     private View askedFor = View.NONE;
 
     private List<Long> asked = List.of();
-    /** For leaders that number their questions one after the other. */
+    /** The number of the last received check, for older leaders that number their checks consecutively. */
     private long heardQuestion;
 
     private volatile boolean stopped;
@@ -97,7 +97,7 @@ final class AskedProducers {
     private void answered(@Nullable ClientReportAck ack, @Nullable Throwable failure) {
         if (ack == null || ack.getNotLeader()) {
             log.debug("could not fetch transaction status checks leader={}", askedFor.leader(), failure);
-            timers.schedule(PERIOD_NANOS, this::next); // It tells again what was asked.
+            timers.schedule(PERIOD_NANOS, this::next); // The next poll reports the delivered checks again.
             return;
         }
         asked = List.of();

@@ -17,9 +17,9 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * Routes as a broker knows them: its own group, its own topics as applied here.
+ * Provides the routes of this broker group, from the topics in this replica's applied state.
  *
- * @param replicas all of the group by ascending id, as clients reach them; asked at each call
+ * @param replicas supplies the client addresses of all replicas, by ascending ID; evaluated for each request
  */
 public record BrokerRoutes(
         String groupName,

@@ -1,9 +1,9 @@
 package io.argosy.broker.protocol.rocketmq;
 
-/** How far a replica has come since its start, which others went on without; readable from any thread. */
+/** Reports whether a restarted replica has caught up with its broker group. Thread-safe. */
 public interface CatchUp {
 
-    /** Of a replica that lacks nothing. */
+    /** The status of a replica that has caught up. */
     CatchUp OVER = new CatchUp() {
         @Override
         public boolean isOver() {
@@ -16,9 +16,9 @@ public interface CatchUp {
         }
     };
 
-    /** Once it is, it stays so. */
+    /** Returns whether the replica has caught up. Once true, the result never changes. */
     boolean isOver();
 
-    /** Whether clients are better off at other replicas. */
+    /** Returns whether the replica lags so far that clients should use other replicas. */
     boolean lacksMuch();
 }

@@ -11,7 +11,7 @@ import io.argosy.wire.access.Quota;
 import io.argosy.wire.protocol.ClientHeaders;
 import java.util.Optional;
 
-/** What a client may do by its rights, on a connection that counts among those of its user. */
+/** Checks a client session against the user's permissions, client ID limits and connection quota. */
 record ClientGate(ClientRights rights, UserQuotas quotas, NewClients newClients) implements SessionGate {
 
     @Override

@@ -19,13 +19,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The leader calls of one client connection, handed to the leader in order of arrival (D16), receives last: here if
- * this replica leads, else over a relay stream; held while there is no leader.
+ * Dispatches the calls of one client connection to the leader, in arrival order (D16) but with receives last. A call
+ * runs locally if this replica is the leader, is forwarded over a relay stream if another replica is, and is held while
+ * there is no leader.
  *
- * <p>For maintainers. {@link #drain} is the only place that hands calls on, in {@link Steps} that {@link #nextStep}
- * decides. A call that comes back (not leader, connection broken, another leader now) goes to its old place among those
- * that wait. A lock and not a queue with an owner thread, because calls arrive, are answered and are cancelled on
- * different network threads, and each change is a few field writes.
+ * <p>Only {@link #drain} dispatches calls, in {@link Steps} that {@link #nextStep} chooses. A call that must be retried
+ * (not leader, broken connection, leader change) returns to its original position in the queue. The class uses a lock
+ * instead of an owner thread, because calls arrive, complete and are cancelled on different network threads, and each
+ * change is only a few field writes.
  */
 final class ClientLane {
 
@@ -34,15 +35,15 @@ final class ClientLane {
     private final Router router;
     private final Steps steps = new Steps(this, this::nextStep);
 
-    /** By arrival. */
+    /** The calls that are not dispatched, by arrival sequence number. */
     private final TreeMap<Long, RoutedCall> waiting = new TreeMap<>();
-    /** Calls among the waiting ones that do not count as held yet; may name others, which are skipped. */
+    /** The waiting calls that are not yet charged as held. May contain calls that no longer wait, which are skipped. */
     private final List<RoutedCall> notHeldYet = new ArrayList<>();
-    /** At this replica as the leader. */
+    /** The calls that this replica is executing as the leader. */
     private final Set<RoutedCall> local = new LinkedHashSet<>();
-    /** Receives without an answer, wherever they are. */
+    /** All unanswered receive calls, whether waiting or dispatched. */
     private final Set<RoutedCall> receives = new LinkedHashSet<>();
-    /** Receives that must not wait for messages any longer. */
+    /** The receive calls whose long poll must end now. */
     private final List<RoutedCall> hurried = new ArrayList<>();
 
     private final ClosingConsumers closingConsumers;
@@ -51,10 +52,12 @@ final class ClientLane {
     private long sequences;
     private boolean closed;
 
-    /** The client has been told to connect to another replica. */
+    /** Whether the client has been told to connect to another replica. */
     private boolean leaving;
 
-    /** After a refusal by a leader: nothing is tried again while that one seems to lead, until the pause is over. */
+    /**
+     * The view in which a leader last bounced a call. Dispatching pauses until the backoff ends or the view changes.
+     */
     private View pausedFor = View.NONE;
 
     private long pauseEndNanos;
@@ -86,12 +89,12 @@ final class ClientLane {
         drain();
     }
 
-    /** Hands on what can be handed on now. Call after anything that may have made that possible. */
+    /** Dispatches all calls that can be dispatched now. Call this after any change that may allow a dispatch. */
     void drain() {
         steps.take();
     }
 
-    /** The client port has closed: without a leader, calls are not held any longer. */
+    /** Stops holding calls while there is no leader, because the client port has closed. */
     void leave() {
         synchronized (this) {
             leaving = true;
@@ -99,7 +102,7 @@ final class ClientLane {
         drain();
     }
 
-    /** The connection has ended; gRPC has cancelled its calls before. */
+    /** Closes the relay stream after the connection has ended. gRPC has already cancelled the connection's calls. */
     void close() {
         RelayStream open;
         synchronized (this) {
@@ -179,8 +182,8 @@ final class ClientLane {
     }
 
     /**
-     * By arrival, but receives after all others: a new leader that does not know yet what the client acknowledges would
-     * give it the same messages again.
+     * Removes the oldest waiting call, taking receives and pulls last. A new leader that has not yet seen the client's
+     * acknowledgements would redeliver those messages.
      */
     private RoutedCall takeFirst() {
         RoutedCall routed = waiting.firstEntry().getValue();
@@ -196,7 +199,7 @@ final class ClientLane {
         return routed;
     }
 
-    /** Ends all that waits; its client repeats it at another replica. */
+    /** Rejects all waiting calls, so that the client retries them at another replica. */
     private Runnable sendAway() {
         List<RoutedCall> refused = List.copyOf(waiting.values());
         waiting.clear();
@@ -204,7 +207,9 @@ final class ClientLane {
         return () -> refused.forEach(RoutedCall::answerElsewhere);
     }
 
-    /** Counts what waits as held from now on. */
+    /**
+     * Charges the waiting calls to the budget of held calls and starts their timeouts. Rejects calls that do not fit.
+     */
     private Optional<Runnable> hold() {
         List<RoutedCall> refused = new ArrayList<>();
         for (RoutedCall routed : notHeldYet) {
@@ -263,9 +268,8 @@ final class ClientLane {
     }
 
     /**
-     * Takes calls back from a replica that does not lead any more, once the new leader is known. Before that there is
-     * no other replica to send them to, and the old leader may still answer; unless the client asks another replica
-     * anyway.
+     * Takes calls back from a former leader once the new leader is known, or when the client is leaving anyway. Until
+     * then there is no other destination, and the former leader may still respond.
      */
     private Optional<Runnable> leaveOldLeader(View view) {
         if (!view.self() && view.leader().isEmpty() && !leaving) {
@@ -280,7 +284,7 @@ final class ClientLane {
             List<Attempt> abandoned = new ArrayList<>();
             for (RoutedCall routed : List.copyOf(local)) {
                 Attempt attempt = routed.attempt;
-                // What is being answered is complete as far as the old leader was concerned: let it finish.
+                // A call that is already sending its response has completed at the former leader, so let it finish.
                 if (attempt != null && !routed.answering) {
                     abandoned.add(attempt);
                     takeBack(attempt, true);
@@ -293,7 +297,7 @@ final class ClientLane {
         return Optional.empty();
     }
 
-    /** The attempt came to nothing; the call waits again, at its old place. */
+    /** Abandons the attempt and returns the call to its original position in the queue. */
     private void takeBack(Attempt attempt, boolean outcomeUnknown) {
         RoutedCall routed = attempt.routed;
         attempt.abandoned = true;
@@ -303,14 +307,16 @@ final class ClientLane {
         routed.delayed = true;
         if (outcomeUnknown) {
             routed.outcomeUnknown = true;
-            // It had found a leader: what follows is a new wait.
+            // The call had reached a leader, so its hold timeout starts again.
             routed.holdBegun = false;
         }
         waiting.put(routed.sequence, routed);
         notHeldYet.add(routed);
     }
 
-    /** @return false if the call has moved on and the answer is to be dropped */
+    /**
+     * Marks the start of the response. Returns false if the attempt is outdated, so that its response must be dropped.
+     */
     synchronized boolean beginAnswer(Attempt attempt) {
         if (attempt.routed.attempt != attempt) {
             return false;
@@ -319,7 +325,7 @@ final class ClientLane {
         return true;
     }
 
-    /** As {@link #beginAnswer}, for the end of the answer. */
+    /** Marks the call as complete. Returns false if the attempt is outdated, as {@link #beginAnswer} does. */
     synchronized boolean finish(Attempt attempt) {
         if (attempt.routed.attempt != attempt) {
             return false;
@@ -328,7 +334,7 @@ final class ClientLane {
         return true;
     }
 
-    /** The replica did not carry out the call, or may have done so; the call goes to the next leader. */
+    /** Queues the call for the next leader, because the replica was not the leader or the outcome is unknown. */
     void bounced(Attempt attempt, boolean outcomeUnknown) {
         synchronized (this) {
             if (attempt.routed.attempt != attempt) {
@@ -343,7 +349,10 @@ final class ClientLane {
         drain();
     }
 
-    /** The stream is gone, and with it whatever it carried. */
+    /**
+     * Handles the end of a relay stream: queues its unanswered calls again, and completes those with a partial
+     * response.
+     */
     void streamEnded(RelayStream stream, Collection<Attempt> unanswered, boolean reachedLeader) {
         List<Attempt> cut = new ArrayList<>();
         synchronized (this) {
@@ -363,12 +372,12 @@ final class ClientLane {
                 }
             }
         }
-        // The client keeps the messages that it has got.
+        // The client keeps the messages that it has already received.
         cut.forEach(attempt -> attempt.routed.call.complete());
         drain();
     }
 
-    /** Against a busy loop with a leader that refuses; a change of the view ends it. */
+    /** Backs off exponentially to avoid a busy loop with a leader that bounces calls. A view change ends the pause. */
     private void pause() {
         View view = router.leadership().view();
         long minNanos = router.limits().pauseMin().toNanos();
@@ -387,7 +396,7 @@ final class ClientLane {
         router.timers().schedule(pauseNanos, this::drain);
     }
 
-    /** The leader says now what it has for the client, instead of waiting for messages. */
+    /** Ends the client's long polls early, so that the leader responds with the messages it has now. */
     private void hurryReceives(String client) {
         synchronized (this) {
             for (RoutedCall receive : receives) {
@@ -400,9 +409,9 @@ final class ClientLane {
     }
 
     /**
-     * Takes hurried receives back from the leader, to ask it once more. If it answers at this moment, that answer comes
-     * again: the leader knows the receive by its attempt id. A step of its own, so that it hears of the end of the
-     * first attempt before it gets the second one.
+     * Takes the hurried receives back from the leader, to resend them without a wait. A response that crosses the
+     * cancellation is not lost, because the leader recognizes the retry by its attempt ID. This is a separate step, so
+     * that the leader sees the cancellation before the retry.
      */
     private Optional<Runnable> askAgain() {
         List<Attempt> left = new ArrayList<>(hurried.size());
@@ -423,7 +432,8 @@ final class ClientLane {
     }
 
     /**
-     * The client has said goodbye: nothing that is on its way to it counts, and it may wait for the end of its calls.
+     * Ends the receives of a client that has announced its termination. The client ignores further messages, but may
+     * wait for its calls to end.
      */
     void endReceives(String client) {
         List<RoutedCall> open;
@@ -443,7 +453,10 @@ final class ClientLane {
         abandon(routed, true);
     }
 
-    /** @return false if the call is over, or is being answered and that counts */
+    /**
+     * Abandons a call. Returns false if the call has ended, or if it is responding and {@code alsoWhileAnswering} is
+     * false.
+     */
     private boolean abandon(RoutedCall routed, boolean alsoWhileAnswering) {
         Attempt attempt;
         RelayStream stream;

@@ -18,28 +18,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the client port open while this replica can bring calls to a leader. A replica that was without one for five
- * seconds says GOAWAY, so that its clients move to others, and opens the port again when it has one (D7). One that led
- * and has lost the others does so within a second, if they may have a leader already. While a replica that was started
- * lacks much of what the group has, the port is closed, too.
+ * Keeps the client port open only while this replica can reach a leader (D7). After five seconds without a leader, it
+ * sends GOAWAY so that clients move to other replicas, and it reopens the port when a leader is known. A leader that
+ * has lost its majority closes the port within a second if the others can elect a successor. The port is also closed
+ * while a restarted replica lags far behind.
  */
 public final class ClientListener implements AutoCloseable {
 
-    /** Without a leader before the port is closed; elections take far less. */
+    /** The time without a leader after which the port closes. Elections take far less. */
     static final Duration PATIENCE = Duration.ofSeconds(5);
 
     /**
-     * The same for a replica that led until it no longer heard from a majority. Silence of an election's length came
-     * before that, and both together stay under two seconds.
+     * The time after which the port closes on a leader that has lost its majority. Together with the preceding election
+     * timeout, it stays under two seconds.
      */
     static final Duration PATIENCE_OF_LAST_LEADER = Duration.ofMillis(800);
 
-    /** For calls under way when the port closes; longer than any call is held. */
+    /** The grace period for in-flight calls when the port closes. It is longer than any call is held. */
     private static final long DRAIN_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final long REOPEN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** While the replica catches up. */
+    /** The check interval while the replica catches up. */
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final Logger log = LoggerFactory.getLogger(ClientListener.class);
@@ -51,7 +51,7 @@ public final class ClientListener implements AutoCloseable {
     private final Runnable endStreams;
     private final Timers timers;
 
-    // Guarded by this: start and close come from outside, the rest from timers.
+    // Guarded by this, because start and close are called on other threads than the timer actions.
     private InetSocketAddress address;
     private Optional<Server> open = Optional.empty();
     private final List<Server> closing = new ArrayList<>();
@@ -61,9 +61,9 @@ public final class ClientListener implements AutoCloseable {
     private boolean stopped;
 
     /**
-     * @param servers builds a server for an address, not started; each can be used once
+     * @param servers builds an unstarted server for an address; a server can be started only once
      * @param othersMayLead whether the other replicas are enough to elect a leader
-     * @param endStreams ends calls that would not end by themselves when the port closes
+     * @param endStreams ends the long-lived streams when the port closes
      */
     ClientListener(
             InetSocketAddress address,
@@ -82,11 +82,11 @@ public final class ClientListener implements AutoCloseable {
         this.timers = timers;
     }
 
-    /** @throws IOException if the port cannot be had */
+    /** @throws IOException if the port cannot be bound */
     public synchronized void start() throws IOException {
         Server server = servers.apply(address).start();
         open = Optional.of(server);
-        // Port 0 becomes a real one, and stays the same when the port opens again.
+        // Replace port 0 with the bound port, so that reopening uses the same port.
         address = new InetSocketAddress(address.getAddress(), server.getPort());
         leadership.onChange(() -> timers.schedule(0, this::check));
         check();
@@ -96,19 +96,19 @@ public final class ClientListener implements AutoCloseable {
         return address.getPort();
     }
 
-    /** Whether clients can connect now. */
+    /** Returns whether clients can connect now. */
     public synchronized boolean isOpen() {
         return open.isPresent();
     }
 
-    /** Closes the port for good: no new connections, GOAWAY on the others, calls under way may finish. */
+    /** Closes the port permanently and sends GOAWAY on open connections. In-flight calls may finish. */
     @Override
     public synchronized void close() {
         stopped = true;
         shut();
     }
 
-    /** After {@link #close}: waits for the calls under way, not longer than the patience. */
+    /** Waits at most the given time for in-flight calls to finish. Call this after {@link #close}. */
     void awaitDrained(Duration patience) throws InterruptedException {
         List<Server> draining;
         synchronized (this) {
@@ -121,14 +121,17 @@ public final class ClientListener implements AutoCloseable {
         }
     }
 
-    /** As {@link #close}, and ends what is still under way. */
+    /** Closes the port like {@link #close}, and cancels the in-flight calls. */
     synchronized void closeNow() {
         close();
         closing.forEach(Server::shutdownNow);
         closing.clear();
     }
 
-    /** After each change, and when something comes due: an idle broker does not wake for this. */
+    /**
+     * Opens or closes the port as needed. Runs only after a leadership change or at a deadline, so an idle broker does
+     * not wake up.
+     */
     private synchronized void check() {
         if (stopped) {
             return;
@@ -155,7 +158,8 @@ public final class ClientListener implements AutoCloseable {
         if (leaderlessSinceNanos.isEmpty()) {
             leaderlessSinceNanos = OptionalLong.of(nowNanos);
         }
-        // An election would have begun a new term: a leader without a successor in its own has lost the majority.
+        // An election would have started a new term, so a leader that stepped down within its own term has lost its
+        // majority.
         boolean lostTheOthers = ledTerm.equals(OptionalLong.of(view.term())) && othersMayLead.getAsBoolean();
         Duration patience = lostTheOthers ? PATIENCE_OF_LAST_LEADER : PATIENCE;
         long leftNanos = leaderlessSinceNanos.getAsLong() + patience.toNanos() - nowNanos;
@@ -181,7 +185,7 @@ public final class ClientListener implements AutoCloseable {
             open = Optional.of(servers.apply(address).start());
             log.info("client port open again port={} term={}", address.getPort(), view.term());
         } catch (IOException e) {
-            // The old listening socket may take a moment to go.
+            // The previous listening socket may not be released yet.
             log.warn("client port cannot be opened port={} cause={}", address.getPort(), e.toString());
             checkIn(REOPEN_NANOS);
         }

@@ -50,12 +50,12 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Everything a broker does for official clients, wired: put {@link #relayService} on the guarded peer port, then
- * {@link #start}.
+ * Assembles the broker's client-facing server: the gRPC and remoting services, and the forwarding of calls to the
+ * leader. Register {@link #relayService} on the authenticated peer port, then call {@link #start}.
  */
 public final class ClientPlaneServer implements AutoCloseable {
 
-    /** Largest frame between replicas: the largest request and what the relay puts around it. */
+    /** The maximum frame size between replicas: the largest request plus the relay's envelope. */
     public static final int RELAY_FRAME_BYTES_MAX = 8 << 20;
 
     private final Router router;
@@ -72,15 +72,18 @@ public final class ClientPlaneServer implements AutoCloseable {
     private final PeerProver prover;
 
     /**
-     * @param listen client port
-     * @param leaderCalls by bare method name, for instance {@code SendMessage}; the others are refused as UNSUPPORTED
-     * @param namespaces of clients that are kept apart, from any thread
-     * @param quotas for the connections of users; the leader's calls keep to the others
-     * @param peers peer ports of the other replicas, as seen from here
-     * @param prover proves the cluster secret to them
+     * The dependencies of the server.
+     *
+     * @param listen the address of the client port
+     * @param leaderCalls the methods by bare name, such as {@code SendMessage}; other methods are rejected as
+     *     UNSUPPORTED
+     * @param namespaces supplies the isolated client namespaces; called on any thread
+     * @param quotas used here for connection quotas; the leader's handlers enforce the other quotas
+     * @param peers resolves the peer port addresses of the other replicas
+     * @param prover authenticates to the other replicas with the cluster secret
      * @param othersMayLead whether the other replicas are enough to elect a leader
-     * @param classic for clients of the remoting protocol; empty if they are not taken
-     * @param moreServices further services of the client port
+     * @param classic the dependencies of the remoting protocol; empty if it is disabled
+     * @param moreServices additional services on the client port
      */
     public record Parts(
             InetSocketAddress listen,
@@ -196,7 +199,7 @@ public final class ClientPlaneServer implements AutoCloseable {
         return builder.build();
     }
 
-    /** With a leader, as it sees them. */
+    /** Returns the replicas that the route table reports as connected and whose peer address is known. */
     private static List<ReplicaId> connected(
             RouteSource routes, Function<ReplicaId, Optional<InetSocketAddress>> peers) {
         return routes.ownGroups().stream()
@@ -215,56 +218,59 @@ public final class ClientPlaneServer implements AutoCloseable {
         return links.computeIfAbsent(id, this::connect);
     }
 
-    /** With the first call to the peer: a channel connects when it is used. */
+    /** Creates the link to a replica. The channel connects lazily, on its first call. */
     private RelayLink connect(ReplicaId id) {
         InetSocketAddress address =
                 peers.apply(id).orElseThrow(() -> new IllegalStateException("no peer address for replica " + id));
         return new RelayLink(prover.connect(address, RELAY_FRAME_BYTES_MAX), prover);
     }
 
-    /** For the peer port, which must be under guard and take {@link #RELAY_FRAME_BYTES_MAX}. */
+    /**
+     * Returns the relay service for the peer port, which must authenticate callers and accept frames of
+     * {@link #RELAY_FRAME_BYTES_MAX}.
+     */
     public ServerServiceDefinition relayService() {
         return relayService.definition();
     }
 
-    /** The streams to clients, for commands to them. */
+    /** Returns the telemetry streams, through which the broker sends commands to clients. */
     public TelemetryStreams telemetry() {
         return telemetry;
     }
 
-    /** What the leader wants to know of producers. */
+    /** Returns the dispatcher of transaction status checks. */
     public ProducerQuestions questions() {
         return questions;
     }
 
-    /** @throws IOException if the client port cannot be had */
+    /** @throws IOException if the client port cannot be bound */
     public void start() throws IOException {
         listener.start();
         reports.start();
         askedProducers.start();
     }
 
-    /** The port that was bound, also if the setting is 0. */
+    /** Returns the bound port, which the system chooses if the configured port is 0. */
     public int port() {
         return listener.port();
     }
 
-    /** Whether clients can connect now. */
+    /** Returns whether clients can connect now. */
     public boolean isOpen() {
         return listener.isOpen();
     }
 
-    /** Bytes of calls that wait for a leader; for metrics. */
+    /** Returns the total size of the calls that wait for a leader. */
     public long heldBytes() {
         return router.heldBytes().taken();
     }
 
-    /** First step of an orderly stop: the port closes, calls under way may finish. */
+    /** Closes the client port, as the first step of a graceful shutdown. In-flight calls may finish. */
     public void closeListener() {
         listener.close();
     }
 
-    /** Second step: waits for the calls under way, not longer than the patience. */
+    /** Waits at most the given time for in-flight calls, as the second step of a graceful shutdown. */
     public void awaitDrained(Duration patience) throws InterruptedException {
         listener.awaitDrained(patience);
     }

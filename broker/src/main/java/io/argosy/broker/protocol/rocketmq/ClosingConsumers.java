@@ -7,29 +7,29 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Notices push consumers of one connection that are closing. Official ones ask every 5 s which queues are theirs. The
- * first thing that one does at its end is to stop that; then it waits for its receives, and only then says goodbye. So
- * a consumer that does not ask in time has its receives answered, with or without messages. One that was only late
- * receives again at once.
+ * Detects push consumers on one connection that are shutting down. A RocketMQ gRPC push consumer queries its queue
+ * assignment every 5 s. On shutdown it stops these queries, waits for its pending receives, and only then announces its
+ * termination. The receives of a consumer that misses a query are therefore completed early, with or without messages.
+ * A consumer that was only late simply receives again.
  */
 final class ClosingConsumers {
 
-    /** The time between two questions, and a little for their way. */
+    /** The interval between assignment queries, plus an allowance for network delay. */
     private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(5_050);
 
     private final Timers timers;
     private final Consumer<String> answerReceives;
 
-    /** Of consumers that still ask, by client; guarded by this. */
+    /** The time of each active consumer's last assignment query, by client key. Guarded by this. */
     private final Map<String, Long> askedNanos = new HashMap<>(2);
 
-    /** @param answerReceives told a consumer that is silent, on the thread of the timers */
+    /** @param answerReceives called on the timer thread with a consumer that has stopped querying */
     ClosingConsumers(Timers timers, Consumer<String> answerReceives) {
         this.timers = timers;
         this.answerReceives = answerReceives;
     }
 
-    /** The consumer has asked which queues are its own. */
+    /** Records an assignment query of the consumer. */
     void asked(String client) {
         synchronized (this) {
             if (askedNanos.put(client, timers.nanoTime()) != null) {

@@ -8,7 +8,7 @@ import java.util.function.LongSupplier;
 /** Charges the messages in a call's responses to the user's quota. */
 final class CountingSink extends ForwardingSink {
 
-    /** Answers that deliver begin with {@code Message message = 2}. */
+    /** The first byte of a response that delivers a message: the tag of {@code Message message = 2}. */
     private static final byte MESSAGE_FIELD = 0x12;
 
     private final UserQuota quota;

@@ -26,10 +26,13 @@ public final class LimitedCalls {
 
     private static final Logger log = LoggerFactory.getLogger(LimitedCalls.class);
 
-    /** Requests that bring messages have this field once for each; in BuryCopy it is the consumer group. */
+    /**
+     * The number of the repeated field that holds a request's messages. In BuryCopy, which has one message, it is the
+     * consumer group.
+     */
     private static final int MESSAGES = 1;
 
-    /** For what follows the wait, and the way back. */
+    /** The time reserved before the deadline for processing a delayed call and returning its response. */
     private static final long ANSWER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final UserQuotas quotas;
@@ -43,8 +46,10 @@ public final class LimitedCalls {
     }
 
     /**
-     * @param calls by bare method name
-     * @param waitingBytesMax of the messages of one user that wait for their turn
+     * Returns the methods with their handlers wrapped in quota checks.
+     *
+     * @param calls the methods by bare name
+     * @param waitingBytesMax the limit on the total size of one user's throttled sends
      */
     public static Map<String, ClientCall> of(
             Map<String, ClientCall> calls, UserQuotas quotas, Timers timers, long waitingBytesMax) {
@@ -58,7 +63,7 @@ public final class LimitedCalls {
         return all;
     }
 
-    /** How a call is handled whose user has quotas. */
+    /** Handles a call of a user who has quotas. */
     @FunctionalInterface
     private interface Limit {
         void handle(UserQuota quota, LeaderCall call, CallContext context, ByteString request, ResponseSink sink);
@@ -84,7 +89,7 @@ public final class LimitedCalls {
             sink.reject(quota.refuse(usedUp.get().quota()));
             return;
         }
-        // Before the wait: the next one waits for this one, too, and so they keep their order.
+        // Charge before waiting, so that the next call waits longer than this one and the calls keep their order.
         quota.take(Direction.IN, messages(request), request.size(), nowNanos);
         if (usedUp.isEmpty()) {
             call.handle(context, request, sink);
@@ -115,7 +120,10 @@ public final class LimitedCalls {
                 sink);
     }
 
-    /** Others may be served first. A consumer that is refused asks again at once: so it is refused late. */
+    /**
+     * Serves the call once the quota allows it; other calls may go first. The call is rejected only at its deadline,
+     * because a rejected consumer retries immediately.
+     */
     private void fetchLater(UserQuota quota, UsedUp usedUp, long endNanos, Runnable serve, ResponseSink sink) {
         long leftNanos = endNanos - timers.nanoTime();
         if (leftNanos <= 0) {
@@ -130,7 +138,7 @@ public final class LimitedCalls {
         });
     }
 
-    /** As long as the client waits. */
+    /** Returns how long the call can be delayed without missing its deadline. */
     private static long patienceNanos(CallContext context, long nowNanos) {
         return Math.max(0, context.deadlineNanos() - nowNanos - ANSWER_NANOS);
     }
@@ -153,7 +161,7 @@ public final class LimitedCalls {
                 in.skipField(tag);
             }
         } catch (IOException e) {
-            return Math.max(1, messages); // What takes the call says what is wrong with it.
+            return Math.max(1, messages); // The handler reports the malformed request.
         }
         return messages;
     }

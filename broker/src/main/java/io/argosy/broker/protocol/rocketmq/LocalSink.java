@@ -7,7 +7,7 @@ import io.argosy.server.rocketmq.IncomingCall;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The answer of a call whose client is connected to the leader itself. */
+/** The response sink for a call whose client is connected directly to the leader. */
 final class LocalSink implements ResponseSink {
 
     private final ClientLane lane;
@@ -65,7 +65,7 @@ final class LocalSink implements ResponseSink {
         action.run();
     }
 
-    /** To be called once when the attempt is abandoned, without holding a lock. */
+    /** Runs the cancellation actions. Call this once when the attempt is abandoned, without holding a lock. */
     void abandoned() {
         List<Runnable> actions;
         synchronized (whenAbandoned) {

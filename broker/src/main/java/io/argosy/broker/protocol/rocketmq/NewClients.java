@@ -11,32 +11,32 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * How many clients may come on one connection, and how many one user may have: each takes memory here, and of those
- * beyond the maximum of all nothing is known. Any thread; two clients that come at the same time may both be let in.
+ * Limits the number of client IDs per connection and per user. Each client uses memory, and the registry does not track
+ * clients beyond its total capacity. Thread-safe, but concurrent arrivals may slightly exceed a limit.
  */
 final class NewClients {
 
-    /** Clients that have closed do not count. RocketMQ clients use one connection each. */
+    /** The limit of active clients per connection. RocketMQ clients use one connection each. */
     static final int OF_A_CONNECTION_MAX = 1_000;
 
-    /** Those that left in the last two minutes count as well. */
+    /** The limit of clients per user, including those that left in the last two minutes. */
     static final int OF_A_USER_MAX = 10_000;
 
     private final ClientRegistry clients;
 
-    /** By {@link ClientKey}. */
+    /** The {@link ClientKey client keys} seen on each connection. */
     private final Map<ClientConnection, Set<String>> onConnections = new ConcurrentHashMap<>();
 
     NewClients(ClientRegistry clients) {
         this.clients = clients;
     }
 
-    /** A client makes its first call on the connection; once that has ended, the client may be gone. */
+    /** Registers a client's first call on the connection. The registry is notified when the connection closes. */
     void arrived(String client, ClientConnection connection) {
         Set<String> all = on(connection);
         all.add(client);
         clients.touch(client, connection);
-        if (onConnections.get(connection) != all) { // It has ended meanwhile.
+        if (onConnections.get(connection) != all) { // The connection has closed meanwhile.
             clients.ended(client, connection);
         }
     }
@@ -59,10 +59,10 @@ final class NewClients {
     }
 
     /**
-     * Counts the client if it may come.
+     * Admits and counts the client unless that would exceed a limit.
      *
-     * @param ofServer the connection is one of another server, which brings the calls of many clients
-     * @return why it may not
+     * @param ofServer whether the connection comes from another server, which forwards the calls of many clients
+     * @return the error if the client is not admitted
      */
     Optional<BrokerError> problem(String client, ClientConnection connection, boolean ofServer) {
         Set<String> all = on(connection);
@@ -72,7 +72,7 @@ final class NewClients {
         if (!ofServer && all.size() >= OF_A_CONNECTION_MAX) {
             for (String each : Set.copyOf(all)) {
                 if (!clients.isActive(each) && all.remove(each)) {
-                    clients.ended(each, connection); // So that a client which returns is counted again.
+                    clients.ended(each, connection); // A client that returns is then counted again.
                 }
             }
             if (all.size() >= OF_A_CONNECTION_MAX) {

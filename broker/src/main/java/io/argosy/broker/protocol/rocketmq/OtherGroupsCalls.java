@@ -14,22 +14,23 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Calls with a queue, a handle or a transaction of another broker group go there: a client of a topic in several groups
- * may bring them to any of these. So do the sends that still come to a group that is leaving.
+ * Forwards calls that name a queue, receipt handle or transaction of another broker group. If a topic spans broker
+ * groups, a client may send such calls to any of them. Sends are also forwarded while this broker group is being
+ * drained.
  *
- * @param here takes all others
+ * @param here handles all calls that are not forwarded
  */
 record OtherGroupsCalls(RouteSource routes, OnwardCalls onward, PassedProducers passed, Consumer<IncomingCall> here)
         implements Consumer<IncomingCall> {
 
     @Override
     public void accept(IncomingCall call) {
-        // Sends name no group, and are long.
+        // Sends name no broker group and are large, so they are not parsed for one.
         if (call.method() == ClientMethod.SEND_MESSAGE) {
             send(call);
             return;
         }
-        // What was passed on once has come to where its address led.
+        // A call is forwarded at most once.
         List<Group> others = call.headers().passedOn() ? List.of() : routes.otherGroups();
         Optional<Group> group =
                 others.isEmpty() ? Optional.empty() : Destination.of(call).named(others);
@@ -55,14 +56,18 @@ record OtherGroupsCalls(RouteSource routes, OnwardCalls onward, PassedProducers 
     }
 
     /**
-     * Our client and classic ones follow the next route, and end a transaction in the group to which they sent its
-     * message. Those of Go and Rust send to read-only queues for ever.
+     * Returns whether the client's sends may be forwarded. The Argosy client and remoting clients follow route updates,
+     * and end a transaction in the broker group to which they sent its message. The Go and Rust clients keep sending to
+     * read-only queues forever.
      */
     private static boolean mayGoElsewhere(ClientHeaders headers) {
         return !headers.passedOn() && !headers.argosy() && !headers.classic();
     }
 
-    /** Always the same one for a client, which then knows its repetitions. Empty if the message is stored here. */
+    /**
+     * Returns the broker group that takes over a client's sends, or empty if they must be stored here. The choice is
+     * stable per client, so that retries are deduplicated.
+     */
     static Optional<Group> standIn(RouteSource routes, String topic, String clientId) {
         List<Place> places = routes.places(topic);
         if (places.stream().anyMatch(place -> place.group().leaving() && !place.isReplaceable())) {

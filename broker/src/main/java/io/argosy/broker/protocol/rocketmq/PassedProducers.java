@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The last producers whose sends this replica has passed on, because its broker group is leaving. Some clients never
- * take a new route, and fail once the group is gone. Thread-safe: sends come on all event loops.
+ * Records the most recent producers whose sends this replica has forwarded because its broker group is being drained.
+ * Some clients never update their routes, and will fail once the group is removed. Thread-safe.
  */
 public final class PassedProducers {
 
@@ -18,7 +18,7 @@ public final class PassedProducers {
 
     private final InstantSource clock;
 
-    /** When each sent last, the oldest first. */
+    /** The time of each producer's last send, oldest first. */
     private final Map<String, Long> lastMillis = new LinkedHashMap<>();
 
     PassedProducers(InstantSource clock) {
@@ -33,7 +33,7 @@ public final class PassedProducers {
         }
     }
 
-    /** Those that have sent lately, and not before that time. */
+    /** Returns the producers that have sent within the last five minutes and not before the given time. */
     public synchronized List<PassedProducer> since(long millis) {
         long nowMillis = clock.millis();
         return lastMillis.entrySet().stream()

@@ -26,24 +26,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Questions of the leader to producers of a topic: any of the user that sent the message may answer, another one each
- * time. A replica takes as many as the producers take that are connected to it, and tells which ones they got. So none
- * is lost, and none waits in memory for a producer that is not there.
+ * Delivers the leader's transaction status checks to locally connected producers. Checks rotate among the topic's
+ * producers that belong to the user who sent the half message. A replica fetches only as many checks as its producers
+ * accept, and reports which ones it delivered. No check is lost, and none waits in memory for an absent producer.
  */
 public final class ProducerQuestions {
 
     private static final Logger log = LoggerFactory.getLogger(ProducerQuestions.class);
 
-    /** Until a producer that was busy is tried again. */
+    /** The delay before a busy producer is tried again. */
     private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     /**
-     * What no producer has taken by then is left to the leader, which gives it again later: others wait for their
-     * questions.
+     * The time without progress after which the remaining checks are dropped, so that they do not block others. The
+     * leader offers them again later.
      */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** In one report: the leader looks for questions of each. */
+    /** The maximum number of topics in one report, because the leader looks for checks in each of them. */
     private static final int TOPICS_MAX = 10_000;
 
     private final ProducerStreams producers;
@@ -56,17 +56,17 @@ public final class ProducerQuestions {
         this.timers = timers;
     }
 
-    /** Once, at the start. */
+    /** Sets the source of status checks. Called once at startup. */
     public void comeFrom(QuestionSource given) {
         source = Optional.of(given);
     }
 
-    /** At the leader: what the replica that reports can ask now. */
+    /** Passes the status checks that the reporting replica can deliver now to the callback. Called on the leader. */
     public void next(ClientReport report, Consumer<List<ProducerQuestion>> answer) {
         source.ifPresentOrElse(known -> known.next(report, answer), () -> answer.accept(List.of()));
     }
 
-    /** Topics whose producers can be asked here. */
+    /** Returns the topics that have a producer connected to this replica. */
     public Set<String> topics() {
         Set<String> topics = producers.topics();
         return topics.size() <= TOPICS_MAX
@@ -74,7 +74,7 @@ public final class ProducerQuestions {
                 : Set.copyOf(topics.stream().limit(TOPICS_MAX).toList());
     }
 
-    /** Whose producers these are. */
+    /** Returns the users of the connected producers of each given topic. */
     public List<TopicProducers> producers(Set<String> topics) {
         return producers.usersByTopic().entrySet().stream()
                 .filter(topic -> topics.contains(topic.getKey()))
@@ -86,10 +86,10 @@ public final class ProducerQuestions {
     }
 
     /**
-     * Asks producers that are connected here, as fast as they take it. Call on the thread of the timers, one after the
-     * other.
+     * Sends the checks to connected producers as fast as they accept them. Call this on the timer thread, and only
+     * after the previous call has finished.
      *
-     * @param over gets the numbers of the questions that were written to a producer
+     * @param over receives the numbers of the checks that were written to a producer
      */
     public void ask(List<ProducerQuestion> questions, Consumer<List<Long>> over) {
         new Round(questions, over).go();
@@ -136,7 +136,7 @@ public final class ProducerQuestions {
 
     private Offered offer(ProducerQuestion question, List<String> ofTopic) {
         String user = question.getUser();
-        // Others may only write to the topic, and not read what is in it.
+        // Other users may be allowed to publish to the topic but not to read its messages.
         List<String> able = user.isEmpty()
                 ? ofTopic
                 : ofTopic.stream()
@@ -149,7 +149,7 @@ public final class ProducerQuestions {
             log.warn("cannot read the message for a transaction status check topic={}", question.getTopic(), e);
             return Offered.GONE;
         }
-        // It has the message in it.
+        // The check contains the message, so the producer must still have its permission.
         SessionGate.Claim needs = SessionGate.Claim.toWrite(question.getTopic());
         int first = turn.getAndIncrement() & Integer.MAX_VALUE;
         Offered best = Offered.GONE;

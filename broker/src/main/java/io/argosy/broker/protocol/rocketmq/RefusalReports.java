@@ -15,13 +15,16 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells the other replicas which client was refused here, before the client hears it: it may ask one of them why. */
+/**
+ * Notifies the other replicas of a rejected client before the client gets the error, because the client may ask any
+ * replica for the reason.
+ */
 record RefusalReports(Supplier<List<ReplicaId>> others, Function<ReplicaId, RelayLink> links, Timers timers)
         implements RefusedClients.Others {
 
     private static final Logger log = LoggerFactory.getLogger(RefusalReports.class);
 
-    /** Clients wait for three seconds and more. */
+    /** The maximum wait for the other replicas. Client timeouts are three seconds or more. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     @Override

@@ -3,13 +3,14 @@ package io.argosy.broker.protocol.rocketmq;
 import java.time.Duration;
 
 /**
- * Bounds of what waits for the leader or for its answer (client-plane 2, D16).
+ * The limits for calls that wait for a leader (client-plane 2, D16).
  *
- * @param holdMax how long a call waits for a leader; 2.5 s. Official clients give a call 3 s
- * @param answerMargin time before the client's deadline at which a call is answered at the latest; 500 ms
- * @param heldBytesMax requests that wait for a leader, all clients together; 32 MiB
- * @param pauseMin before a call that the leader refused is tried again at the same leader; 10 ms, doubled each time
- * @param pauseMax longest such pause; 40 ms
+ * @param holdMax how long a call waits for a leader; 2.5 s by default. RocketMQ gRPC clients time out after 3 s
+ * @param answerMargin how long before its deadline a held call gets its response at the latest; 500 ms by default
+ * @param heldBytesMax the total size of all requests that wait for a leader; 32 MiB by default
+ * @param pauseMin the initial backoff before a bounced call is retried at the same leader; 10 ms by default, doubled on
+ *     each retry
+ * @param pauseMax the maximum backoff; 40 ms by default
  */
 public record RelayLimits(
         Duration holdMax, Duration answerMargin, long heldBytesMax, Duration pauseMin, Duration pauseMax) {

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The connection to one other replica's peer port; streams of all client connections share it. */
+/** The connection to another replica's peer port, shared by the relay streams of all client connections. */
 final class RelayLink implements AutoCloseable {
 
     private static final MethodDescriptor<RelayRequest, RelayResponse> FORWARD =
@@ -26,12 +26,15 @@ final class RelayLink implements AutoCloseable {
 
     private static final long REPORT_TIMEOUT_MILLIS = 2000;
 
-    /** Of one stream, in gRPC's buffer. Its default, 32 KiB, holds 1 KiB messages back at every 32nd. */
+    /**
+     * The bytes that gRPC buffers per stream before it signals backpressure. The default of 32 KiB would stall after
+     * every 32 messages of 1 KiB.
+     */
     private static final int READY_BYTES = 256 << 10;
 
     private final ManagedChannel channel;
     private final PeerProver prover;
-    // Guarded by this: streams of many connections open and fail at the same moment.
+    // Guarded by this, because the streams of many connections open and fail concurrently.
     private @Nullable CompletableFuture<Void> proof;
 
     RelayLink(ManagedChannel channel, PeerProver prover) {
@@ -40,19 +43,19 @@ final class RelayLink implements AutoCloseable {
     }
 
     /**
-     * Completes when the connection has proved the cluster secret, at once if it has. One proof at a time: two on one
-     * connection would spoil each other's challenge.
+     * Returns a future that completes when the connection is authenticated with the cluster secret. Only one handshake
+     * runs at a time, because two on one connection would invalidate each other's challenge.
      */
     synchronized CompletableFuture<Void> proved() {
         if (proof == null || proof.isCompletedExceptionally()) {
-            // A peer that was down is tried again at once, not when gRPC's own patience is over.
+            // Reconnect immediately to a peer that was down, instead of waiting for gRPC's backoff.
             channel.resetConnectBackoff();
             proof = prover.prove(channel);
         }
         return proof;
     }
 
-    /** Proves the connection ahead of the first stream, and again if it broke since. */
+    /** Authenticates the connection before the first stream needs it, and again after a disconnect. */
     void keepReady() {
         ConnectivityState state = channel.getState(false);
         synchronized (this) {
@@ -63,7 +66,10 @@ final class RelayLink implements AutoCloseable {
         var unused = proved();
     }
 
-    /** A stream under that proof has failed: the next one needs a new one. */
+    /**
+     * Discards the given authentication after a call that used it has failed, so that the next call authenticates
+     * again.
+     */
     synchronized void failed(CompletableFuture<Void> under) {
         if (proof == under) {
             proof = null;

@@ -42,23 +42,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The leader's side of relay streams, on the peer port, which the cluster secret protects. A call that comes this way
- * never goes on to another replica.
+ * The leader's end of the relay streams, on which followers forward client calls. It runs on the peer port, which
+ * requires the cluster secret. A forwarded call is never forwarded again.
  *
- * <p>Others hear of a new leader before it serves: it must first apply an entry of its own term. What they relay in
- * that moment waits here, in its order, instead of going back and forth.
+ * <p>Followers learn of a new leader before it serves, because it must first apply an entry of its own term. Calls that
+ * arrive in that interval wait here in order, instead of being bounced.
  *
- * <p>Requests and answers count among those of clients. A long answer does so until the client has read it: the replica
- * that passes it on tells, and so holds no more of such answers than the leader may.
+ * <p>Forwarded requests and responses are charged to the client memory budgets. A large response stays charged until
+ * the follower reports that the client has read it, so the leader's budget also bounds the follower's memory.
  */
 final class RelayService extends RelayGrpc.RelayImplBase {
 
     private static final Logger log = LoggerFactory.getLogger(RelayService.class);
 
-    /** After this the replica that relayed the call must decide again. */
+    /**
+     * The maximum time that a call waits for this replica to start serving. Afterwards the follower must route it
+     * again.
+     */
     private static final long ARRIVING_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** What a call costs beside its request. */
+    /** The estimated memory of a call in addition to its request bytes. */
     private static final int OVERHEAD_BYTES = 512;
 
     private final ClientPlaneServer.Parts parts;
@@ -98,7 +101,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         }
         ClientReportAck.Builder ack = ClientReportAck.newBuilder().setNotLeader(!leading);
         if (leading && (report.getProducerTopicsCount() > 0 || report.getAskedCount() > 0 || !report.getTellsAsked())) {
-            // Without this an answer that comes too late would throw on the thread that looks up questions.
+            // Without a cancel handler, a late response would throw on the thread that looks up status checks.
             ((ServerCallStreamObserver<ClientReportAck>) answer).setOnCancelHandler(() -> {});
             questions.next(report, next -> answer(answer, ack.addAllQuestions(next)));
         } else {
@@ -133,10 +136,10 @@ final class RelayService extends RelayGrpc.RelayImplBase {
 
         private final ServerCallStreamObserver<RelayResponse> responses;
         private final Steps steps = new Steps(this, this::nextStep);
-        // Guarded by this, as are all writes.
+        // This object's lock guards the following fields and all writes to the stream.
         private final RelayBatcher<RelayResponse> batcher;
         private final Map<Long, RelaySink> open = new HashMap<>();
-        /** In order of arrival: for {@link #drain} to hand on, or for this replica to serve. */
+        /** The calls in arrival order that wait for {@link #drain}, or for this replica to start serving. */
         private final ArrayDeque<Arrived> arrived = new ArrayDeque<>();
         /** The calls whose long responses clients have not read. */
         private final Map<Long, RelaySink> unread = new HashMap<>();
@@ -203,7 +206,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             drain();
         }
 
-        /** Hands on what can be handed on now, in order. */
+        /** Dispatches all calls that can be dispatched now, in order. */
         void drain() {
             steps.take();
         }
@@ -217,7 +220,10 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             return Optional.of(() -> handle(first.request, first.caller, first.sink));
         }
 
-        /** The replica that relays here takes this one for the leader, and this one knows of no other. */
+        /**
+         * Returns whether the call should wait: the follower considers this replica the leader, and this replica knows
+         * no other leader yet.
+         */
         private boolean mayServeSoon(Arrived first) {
             long leftNanos = first.atNanos + ARRIVING_NANOS_MAX - timers.nanoTime();
             if (leadership.view().leader().isPresent() || leftNanos <= 0) {
@@ -266,7 +272,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             Identity identity = new Identity(caller.getUser(), caller.getUserProblem());
             String client = ClientKey.of(identity, caller.getClientId());
             if (!clients.touchAgain(client, this)) {
-                // The other replica may be of an earlier version, which passes on what anybody calls.
+                // The follower may run an older version that forwards calls of unauthenticated clients.
                 Optional<BrokerError> stranger = parts.rights().stranger(identity);
                 if (stranger.isPresent()) {
                     sink.reject(stranger.get());
@@ -300,7 +306,9 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             }
         }
 
-        /** A client is new on this stream, which ends with the connection that the client has to the other replica. */
+        /**
+         * Records a new client on this stream. The stream ends together with the client's connection to the follower.
+         */
         private void called(String client) {
             synchronized (this) {
                 if (!ended) {
@@ -319,7 +327,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             return Optional.ofNullable(unread.remove(callId));
         }
 
-        /** @param last the call ends with this frame */
+        /** @param last whether this frame ends the call */
         void write(RelaySink sink, RelayResponse.Builder frame, boolean last) {
             synchronized (this) {
                 if (ended || open.get(sink.callId) != sink) {
@@ -364,14 +372,17 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         }
     }
 
-    /** Keeps one response back, so that the last one travels in one frame with the end of the call. */
+    /**
+     * The response sink of a forwarded call. It buffers one response, so that the last response and the end of the call
+     * share a frame.
+     */
     private final class RelaySink implements ResponseSink {
 
         private final Incoming incoming;
         private final RelayRequest request;
         private final String user;
         private final long callId;
-        /** Taken of the memory for requests; 0 if there was no room. */
+        /** The bytes reserved from the request memory budget; 0 if the budget was exhausted. */
         private final int requestBytes;
 
         private final AtomicBoolean requestOver = new AtomicBoolean();

@@ -21,12 +21,17 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Calls of one client connection on their way to one leader, and the answers on their way back. */
+/**
+ * A follower's gRPC stream that forwards the calls of one client connection to one leader and returns the responses.
+ */
 final class RelayStream extends ClientCall.Listener<RelayResponse> {
 
     private static final Logger log = LoggerFactory.getLogger(RelayStream.class);
 
-    /** Messages, each a response or a batch of responses, that may arrive before the client has read earlier ones. */
+    /**
+     * The flow-control window: the number of gRPC messages, each a response or a batch of responses, that may arrive
+     * before the client has read earlier ones.
+     */
     private static final int ANSWERS_AHEAD = 8;
 
     private final ReplicaId leader;
@@ -34,7 +39,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     private final RelayLink link;
     private final Timers timers;
 
-    // Guarded by this, as is every use of the gRPC call.
+    // This object's lock guards the following fields and every use of the gRPC call.
     private final Map<Long, Attempt> unanswered = new HashMap<>();
     private final RelayBatcher<RelayRequest> requests = new RelayBatcher<>(
             this,
@@ -45,7 +50,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     private boolean ended;
     private int answersOwed;
     private boolean leaderKeepsCaller;
-    /** Of the last call that named its caller. */
+    /** The context of the last call that included its caller's identity. */
     private @Nullable CallContext named;
 
     private volatile @Nullable ClientCall<RelayRequest, RelayResponse> call;
@@ -85,13 +90,16 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
                 started.cancel("not needed any more", null);
                 return;
             }
-            // Only now: gRPC may not be asked about a call that has not started.
+            // Publish the call only now, because gRPC forbids using a call before it has started.
             call = started;
         }
         lane.drain();
     }
 
-    /** Whether a request would leave now; only then it is sent, so that what was not sent stays with the lane. */
+    /**
+     * Returns whether a request can be sent without buffering. Otherwise the call stays in the lane, where it is known
+     * to be unsent.
+     */
     boolean ready() {
         ClientCall<RelayRequest, RelayResponse> started = call;
         return started != null && started.isReady();
@@ -120,7 +128,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
         lane.bounced(attempt, false);
     }
 
-    /** Most connections have one client: it is named once, and not with each call. */
+    /** Adds the caller's identity unless it equals that of the previous call. Most connections have only one client. */
     private synchronized RelayRequest.Builder withCaller(RelayRequest.Builder request, CallContext context) {
         if (leaderKeepsCaller && named != null && named.hasCallerOf(context)) {
             return request.setSameCaller(true);
@@ -136,7 +144,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
                 .setUserProblem(context.identity().problem());
     }
 
-    /** The client is gone: the leader need not go on. */
+    /** Tells the leader to cancel an abandoned attempt. */
     synchronized void cancel(Attempt attempt) {
         for (Map.Entry<Long, Attempt> entry : unanswered.entrySet()) {
             if (entry.getValue() == attempt) {
@@ -160,7 +168,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
         }
     }
 
-    /** Ends the stream from this side; what it carried goes back to the lane. */
+    /** Closes the stream and returns its unanswered calls to the lane. */
     void close(String reason) {
         ClientCall<RelayRequest, RelayResponse> started = call;
         end(Status.CANCELLED.withDescription(reason), true);
@@ -222,7 +230,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
         end(status, status.getCode() != Status.Code.UNAUTHENTICATED);
     }
 
-    /** The attempt that the response answers; null if it was given up. */
+    /** Returns the attempt that the response belongs to; null if the attempt was abandoned. */
     private synchronized @Nullable Attempt take(RelayResponse response) {
         leaderKeepsCaller |= response.getKeepsCaller();
         if (response.getReadsBatches()) {
@@ -251,7 +259,10 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
         }
     }
 
-    /** A client that doesn't read stops its own stream only, and nothing piles up here. */
+    /**
+     * Requests more responses only when the client is ready. A slow client thus stalls only its own stream, and nothing
+     * accumulates here.
+     */
     private void replenishWhenReady(Attempt attempt) {
         RoutedCall routed = attempt.routed;
         synchronized (this) {
@@ -288,7 +299,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
                 return;
             }
             ended = true;
-            // In order of sending, so that the lane sees them as they arrived.
+            // The lane restores the arrival order of these calls.
             left = new ArrayList<>(unanswered.values());
             unanswered.clear();
             under = proof;

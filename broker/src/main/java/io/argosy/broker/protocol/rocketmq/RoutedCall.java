@@ -16,25 +16,28 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** A client's call on its way to the leader. Mutable fields are guarded by the call's {@link ClientLane}. */
+/** A client call that is being routed to the leader. The call's {@link ClientLane} guards the mutable fields. */
 final class RoutedCall {
 
-    /** Where it is. */
+    /**
+     * The routing state. A call goes from WAITING to DISPATCHED when a leader is reachable, and back when the attempt
+     * is bounced or the leader changes. It goes to DONE from either state when it is answered or cancelled.
+     */
     enum State {
-        /** For a leader, or for room on the way to it. */
+        /** The call waits for a leader, or for the relay stream to become writable. */
         WAITING,
-        /** At the leader, which may be here. */
+        /** The call was passed to the leader, which may be this replica. */
         DISPATCHED,
-        /** Answered, or the client is gone. */
+        /** The call was answered or cancelled. */
         DONE
     }
 
-    /** What a call costs beside its request. */
+    /** The estimated memory of a call in addition to its request bytes. */
     private static final int OVERHEAD_BYTES = 512;
 
     private static final long POLLING_SECONDS_MAX = 3600;
 
-    /** More than any leader waits for messages. */
+    /** A wait time longer than any long poll. Reporting it makes the leader respond immediately. */
     private static final long WAITED_ENOUGH_NANOS = TimeUnit.SECONDS.toNanos(POLLING_SECONDS_MAX);
 
     private static final long POLLING_DEFAULT_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -42,7 +45,7 @@ final class RoutedCall {
     final IncomingCall call;
     final CallContext context;
     final ClientCall method;
-    /** Of arrival on the connection. */
+    /** The call's position in the arrival order of its connection. */
     final long sequence;
 
     final long arrivalNanos;
@@ -52,19 +55,19 @@ final class RoutedCall {
     @Nullable
     Attempt attempt;
 
-    /** Some leader may have carried it out. */
+    /** Whether an earlier leader may have executed the call. */
     boolean outcomeUnknown;
 
-    /** The client has got a part of the answer: no other leader can take over. */
+    /** Whether the client has received part of the response, so that the call cannot be retried at another leader. */
     boolean answering;
 
-    /** Its bytes are taken from the budget of held calls. */
+    /** Whether the call is charged to the budget of held calls. */
     boolean holding;
 
-    /** Its first try came to nothing, or there was no leader. */
+    /** Whether the call was retried or had to wait for a leader. */
     boolean delayed;
 
-    /** The leader must answer at once, even without messages. */
+    /** Whether the leader must respond immediately, even without messages. */
     boolean waitsNoLonger;
 
     boolean holdBegun;
@@ -90,15 +93,17 @@ final class RoutedCall {
                 0);
     }
 
-    /** One try at one leader; what comes from an older one is ignored. */
+    /** One attempt to execute the call at one leader. Responses of earlier attempts are ignored. */
     static final class Attempt {
         final RoutedCall routed;
 
-        /** At this replica itself; otherwise the attempt runs on the lane's relay stream. */
+        /** The sink if this replica executes the attempt; null if the attempt runs on the lane's relay stream. */
         @Nullable
         LocalSink local;
 
-        /** The client is gone or the call has moved on. Volatile: read without the lane's lock. */
+        /**
+         * Whether the call was cancelled or has a newer attempt. Volatile, because it is read without the lane's lock.
+         */
         volatile boolean abandoned;
 
         Attempt(RoutedCall routed) {
@@ -114,7 +119,7 @@ final class RoutedCall {
         return (long) request().size() + OVERHEAD_BYTES;
     }
 
-    /** As the leader here is told: most calls come to it at once. */
+    /** Returns the context for a local dispatch. Most calls are not delayed and reuse their original context. */
     CallContext contextAt(LongSupplier nanoClock) {
         return delayed ? context.waited(waitedNanos(nanoClock.getAsLong())) : context;
     }
@@ -123,12 +128,12 @@ final class RoutedCall {
         return waitsNoLonger ? WAITED_ENOUGH_NANOS : nowNanos - arrivalNanos;
     }
 
-    /** Asks for messages, which may be long. */
+    /** Returns whether the call requests messages, so that its response may be large. */
     boolean fetches() {
         return method.messages() == Messages.OUT;
     }
 
-    /** When a hold that begins now ends. */
+    /** Returns the time at which a hold that begins now expires. */
     long holdEndNanos(long nowNanos, RelayLimits limits) {
         long patience = nowNanos + limits.holdMax().toNanos();
         long latest = call.deadlineNanos() - limits.answerMargin().toNanos();
@@ -138,7 +143,7 @@ final class RoutedCall {
         return latest - patience < 0 ? latest : patience;
     }
 
-    /** One message of the answer; only for the attempt that answers. */
+    /** Sends one response message to the client. Only the current attempt may call this. */
     void answer(ByteString response) {
         if (outcomeUnknown && method.messages() == Messages.IN) {
             call.next(sends() ? UnknownOutcome.of(response) : UnknownOutcome.ofTogether(response));
@@ -147,7 +152,7 @@ final class RoutedCall {
         }
     }
 
-    /** Answers a call whose hold is over (client-plane 2). */
+    /** Rejects a call that found no leader before its hold expired (client-plane 2). */
     void answerHoldOver() {
         switch (method.withoutLeader()) {
             case NO_MESSAGE -> call.refuse(Code.MESSAGE_NOT_FOUND, "no message while there was no leader");
@@ -175,13 +180,14 @@ final class RoutedCall {
     }
 
     /**
-     * The Python client repeats a send after every code but TOO_MANY_REQUESTS, and at once: each attempt is held again.
+     * Returns whether the client gives up on TOO_MANY_REQUESTS. The Python client does, but immediately retries a send
+     * after any other code.
      */
     private boolean givesUpWhenBusy() {
         return context.language().equals("PYTHON");
     }
 
-    /** Answers a call that another replica may bring to a leader; clients repeat a send at once after this code. */
+    /** Rejects a call that another replica may be able to route. Clients retry a send immediately after this code. */
     void answerElsewhere() {
         if (sends() && !outcomeUnknown) {
             call.refuse(Code.HA_NOT_AVAILABLE, "this replica has no leader, nothing was stored, send again elsewhere");
@@ -190,12 +196,12 @@ final class RoutedCall {
         }
     }
 
-    /** Answers a call for which there is no room; it has reached no leader. */
+    /** Rejects a call that exceeds the budget of held calls and has not reached a leader. */
     void answerNoRoom() {
         call.refuse(Code.TOO_MANY_REQUESTS, "too many requests are waiting for the leader, nothing was done");
     }
 
-    /** Answers a call whose messages would find no room here. */
+    /** Rejects a receive or pull because this replica's response memory is exhausted. */
     void answerUnread() {
         call.refuse(
                 Code.TOO_MANY_REQUESTS,
@@ -210,17 +216,23 @@ final class RoutedCall {
         return method.withoutLeader() == WithoutLeader.SEND_AGAIN;
     }
 
-    /** A receive of a push consumer that the leader knows again, with what it got. */
+    /**
+     * Returns whether this is a push consumer's receive with an attempt ID, for which a retry returns the same
+     * messages.
+     */
     boolean mayBeAskedAgain() {
         try {
             ReceiveMessageRequest receive = ReceiveMessageRequest.parseFrom(request());
             return receive.getAutoRenew() && !receive.getAttemptId().isEmpty();
         } catch (InvalidProtocolBufferException e) {
-            return false; // The leader refuses it.
+            return false; // The leader will reject the request.
         }
     }
 
-    /** Go sends none. A request that is broken waits like the others: the leader says what is wrong with it. */
+    /**
+     * Returns the long-polling timeout, or the default if the request has none, as with the Go client. A malformed
+     * request also gets the default; the leader reports its error.
+     */
     private long pollingNanos() {
         try {
             ReceiveMessageRequest receive = ReceiveMessageRequest.parseFrom(request());

@@ -21,8 +21,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Takes every call of every client: answers what any replica can answer, brings the rest to the leader, wherever that
- * is. Every method this broker does not serve is refused at once.
+ * Routes every client call. It answers the calls that any replica can serve, dispatches the others to the leader, and
+ * immediately rejects unsupported methods.
  */
 final class Router implements Consumer<IncomingCall> {
 
@@ -60,7 +60,7 @@ final class Router implements Consumer<IncomingCall> {
             return;
         }
         ClientConnection connection = call.connection();
-        // Clients of a name server share its connection, whether they are let in or not.
+        // The clients of a name server share its connection, whether or not they are authenticated.
         if (identity.isKeptOut() || !parts.clients().touchAgain(client, connection)) {
             Optional<BrokerError> problem = parts.rights()
                     .stranger(identity)
@@ -76,7 +76,7 @@ final class Router implements Consumer<IncomingCall> {
         Optional<UserQuota> quota = parts.quotas().of(() -> identity);
         if (quota.isPresent() && !quota.get().admits(connection)) {
             BrokerError refusal = quota.get().refuse(Quota.CONNECTIONS);
-            // Some clients ask again at once.
+            // Delay the rejection, because some clients retry immediately.
             timers().schedule(
                             UserQuotas.PATIENCE_NANOS,
                             () -> call.refuse(ErrorStatuses.code(refusal.code()), refusal.text()));
@@ -85,7 +85,7 @@ final class Router implements Consumer<IncomingCall> {
         lane(connection).accept(call, identity, method);
     }
 
-    /** A consumer that closes may wait for its receives. */
+    /** Tracks the signs of a consumer's shutdown, because a closing consumer may wait for its pending receives. */
     private void noteConsumer(IncomingCall call, Identity identity, String client) {
         if (call.method() != ClientMethod.QUERY_ASSIGNMENT && call.method() != ClientMethod.NOTIFY_CLIENT_TERMINATION) {
             return;
@@ -106,7 +106,7 @@ final class Router implements Consumer<IncomingCall> {
             return known;
         }
         ClientLane lane = lanes.computeIfAbsent(connection, c -> new ClientLane(this));
-        // More than once is harmless, should two first calls race.
+        // If two first calls race, the callback is registered twice, which is harmless.
         connection.onClosed(() -> {
             lanes.remove(connection, lane);
             lane.close();
@@ -114,7 +114,10 @@ final class Router implements Consumer<IncomingCall> {
         return lane;
     }
 
-    /** Clients were told to connect elsewhere: what finds no leader here is answered now, and asked there again. */
+    /**
+     * Called after clients were told to connect elsewhere. Calls without a leader are then rejected immediately, so
+     * that clients retry at another replica.
+     */
     void portClosed() {
         lanes.values().forEach(ClientLane::leave);
     }

@@ -9,14 +9,13 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Real time, on a daemon thread of its own. */
+/** Implements {@link Timers} with the system clock and a dedicated daemon thread. */
 public final class ScheduledTimers implements Timers, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ScheduledTimers.class);
 
     private final ScheduledThreadPoolExecutor executor;
 
-    /** @param threadName for thread dumps */
     public ScheduledTimers(String threadName) {
         executor = new ScheduledThreadPoolExecutor(
                 1,
@@ -41,9 +40,7 @@ public final class ScheduledTimers implements Timers, AutoCloseable {
         return () -> future.cancel(false);
     }
 
-    /**
-     * An action that fails must not stop the others, and its failure must not vanish in a future that is never read.
-     */
+    /** Runs an action and reports its failure, which would otherwise be lost in a future that nobody reads. */
     private static void run(Runnable action) {
         try {
             action.run();

@@ -13,16 +13,18 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** The bytes of SendMessageResponse, written without message objects: this is the answer to every message sent. */
+/**
+ * Serializes SendMessageResponse directly, without protobuf message objects, because every send needs this response.
+ */
 final class SendResponses {
 
     private static final int LENGTH_DELIMITED = 2;
 
-    // SendMessageResponse
+    // The field numbers of SendMessageResponse.
     private static final int STATUS = 1;
     private static final int ENTRIES = 2;
 
-    // SendResultEntry
+    // The field numbers of SendResultEntry.
     private static final int ENTRY_STATUS = 1;
     private static final int ENTRY_MESSAGE_ID = 2;
     private static final int ENTRY_TRANSACTION_ID = 3;
@@ -37,9 +39,9 @@ final class SendResponses {
     private SendResponses() {}
 
     /**
-     * One entry per message, in order; its id is echoed.
+     * Encodes one entry per message, in request order, each with its message ID.
      *
-     * @param tellsQueues whether the entries say which queue it was
+     * @param tellsQueues whether the entries include the queue ID and the topic number
      */
     static ByteString of(SendResult result, boolean tellsQueues) {
         List<MessageResult> messages = result.messages();
@@ -78,7 +80,7 @@ final class SendResponses {
             }
             out.checkNoSpaceLeft();
         } catch (IOException e) {
-            throw new UncheckedIOException(e); // an array of our own size: cannot happen
+            throw new UncheckedIOException(e); // Cannot happen: the array has exactly the computed size.
         }
         // No other code has the array, so it is safe to wrap it.
         return UnsafeByteOperations.unsafeWrap(response);
@@ -123,7 +125,7 @@ final class SendResponses {
         }
     }
 
-    /** Consumes the value. */
+    /** Writes a bytes field, advancing the buffer's position to its limit. */
     private static void writeBytes(CodedOutputStream out, int field, ByteBuffer value) throws IOException {
         out.writeTag(field, LENGTH_DELIMITED);
         out.writeUInt32NoTag(value.remaining());

@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the leader, once a second, which clients are alive here: news to the same leader, everything to a new one. A
- * leader keeps its connections to the others proved instead: when it hands over, its clients' calls go there at once.
+ * Reports the live clients of this replica to the leader once a second: the changes to a known leader, and the full
+ * list to a new one. On the leader, this class instead keeps the connections to the other replicas authenticated, so
+ * that calls can be forwarded immediately after a leadership transfer.
  */
 final class SightingReports {
 
@@ -32,7 +33,7 @@ final class SightingReports {
     private final Timers timers;
     private final Supplier<List<ReplicaId>> replicas;
 
-    /** To whom the last report went, and arrived. */
+    /** The view whose leader received the last report; empty if that report failed. */
     private volatile Optional<View> reportedTo = Optional.empty();
 
     private volatile boolean underWay;
@@ -85,7 +86,7 @@ final class SightingReports {
 
     private void report(View view, ReplicaId leader) {
         boolean everything = !reportedTo.equals(Optional.of(view));
-        // Questions to producers are asked for elsewhere: an answer full of them would be late.
+        // Status checks are polled separately, because they would delay the response to this report.
         ClientReport report =
                 clients.report(everything).toBuilder().setTellsAsked(true).build();
         if (report.getSeenCount() == 0 && report.getGoneCount() == 0) {

@@ -14,7 +14,10 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 
-/** Looks at who opens a stream: of a client that can have no right here, only enough is read to tell it why. */
+/**
+ * Identifies the caller that opens a stream, and charges the stream to the caller's session memory. An unauthenticated
+ * caller may send only small requests, enough to receive its error.
+ */
 record StreamGuard(ClientRights rights) implements ServerInterceptor {
 
     /** The charge for an open Produce or Fetch stream, including a part of the responses that gRPC buffers for it. */
@@ -24,7 +27,7 @@ record StreamGuard(ClientRights rights) implements ServerInterceptor {
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata metadata, ServerCallHandler<Q, A> next) {
         ClientHeaders headers = ClientHeaders.of(metadata);
-        // Operators and old clients send none.
+        // Admin tools and older clients send no client ID.
         var problem = headers.idProblem().filter(status -> status.getCode() != Code.CLIENT_ID_REQUIRED);
         if (problem.isPresent()) {
             call.close(Status.INVALID_ARGUMENT.withDescription(problem.get().getMessage()), new Metadata());
@@ -38,7 +41,8 @@ record StreamGuard(ClientRights rights) implements ServerInterceptor {
         }
         connection.chargeTo(identity.user());
         if (call.getMethodDescriptor().getType() != MethodDescriptor.MethodType.BIDI_STREAMING) {
-            return next.startCall(call, metadata); // Operators must get in while the session memory is full.
+            return next.startCall(
+                    call, metadata); // Admin calls must succeed even when the session memory is exhausted.
         }
         ByteBudget share = connection.shareOf(connection.limits().sessions(), identity.user());
         if (!share.take(STREAM_BYTES)) {

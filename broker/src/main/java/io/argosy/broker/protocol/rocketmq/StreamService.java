@@ -2,11 +2,11 @@ package io.argosy.broker.protocol.rocketmq;
 
 import io.grpc.ServerServiceDefinition;
 
-/** A service of the client port whose calls would never end by themselves. */
+/** A gRPC service on the client port with long-lived streams, which must be ended when the port closes. */
 public interface StreamService {
 
     ServerServiceDefinition definition();
 
-    /** The port closes: the streams end soon, and clients open new ones elsewhere. Returns at once. */
+    /** Starts ending all streams, so that clients open new ones at other replicas. Does not block. */
     void endStreams();
 }

@@ -17,7 +17,7 @@ public final class UnknownOutcome {
 
     private UnknownOutcome() {}
 
-    /** The same answer, with "unknown" for each refusal. */
+    /** Returns the response with each error replaced by a status that means "outcome unknown". */
     public static ByteString of(ByteString response) {
         SendMessageResponse answer;
         try {
@@ -33,8 +33,8 @@ public final class UnknownOutcome {
     }
 
     /**
-     * The same for messages that are sent together. That an input is in other hands stays: the leader says it only if
-     * the step was not taken.
+     * Rewrites the response to an atomic send like {@link #of}. An invalid receipt handle error is kept, because the
+     * leader reports it only if no attempt took effect.
      */
     public static ByteString ofTogether(ByteString response) {
         SendTogetherResponse answer;

@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
-/** The service, and what its streams share. */
+/** The gRPC service for Produce and Fetch streams. It also holds the state that all Produce streams share. */
 public final class BulkService implements StreamService {
 
     private static final MethodDescriptor<FetchRequest, FetchAnswer> FETCH = BulkGrpc.getFetchMethod().toBuilder(
@@ -49,9 +49,9 @@ public final class BulkService implements StreamService {
     private volatile boolean ending;
 
     /**
-     * @param replicas all of the group, as clients reach them; asked when a leader is to be named
-     * @param requests memory for what clients send, shared with all other calls
-     * @param queueCounts of topics by their names; 0 if there is no such topic
+     * @param replicas supplies the client addresses of all replicas, for redirects to the leader
+     * @param requests the memory budget for requests, shared with all other calls
+     * @param queueCounts returns the queue count for a topic name; 0 if the topic does not exist
      */
     public BulkService(
             Fetching fetching,
@@ -99,7 +99,7 @@ public final class BulkService implements StreamService {
                 .build();
     }
 
-    /** Ends each stream as soon as nothing of it is under way; for an orderly stop. */
+    /** Ends each current and future stream once it has no request in flight, for a graceful shutdown. */
     public void end() {
         ending = true;
         endStreams();
@@ -111,7 +111,7 @@ public final class BulkService implements StreamService {
         fetching.endStreams();
     }
 
-    /** Bytes of batches that are not answered yet; for metrics. */
+    /** Returns the total size of the batches in flight, for metrics. */
     public long bytesUnderWay() {
         return bytesUnderWay.get();
     }
@@ -120,7 +120,7 @@ public final class BulkService implements StreamService {
         streams.remove(stream);
     }
 
-    /** Where clients reach the leader; empty while none is known. */
+    /** Returns the leader's client address; empty while no leader is known. */
     String leaderAddress() {
         Optional<Integer> leader = leadership.view().leader().map(id -> id.value());
         return leader.flatMap(id -> replicas.get().stream()
@@ -162,7 +162,7 @@ public final class BulkService implements StreamService {
         return limits;
     }
 
-    /** What one user's messages may take while they wait because of a quota: others need memory too. */
+    /** Returns the memory limit for one user's throttled requests, which leaves memory for other users. */
     public long slowedBytesMax() {
         return Math.min(limits.streamBytesMax(), requests.max() / SLOWED_PARTS);
     }
@@ -171,7 +171,7 @@ public final class BulkService implements StreamService {
         return meter;
     }
 
-    /** False if there is no memory for so much. */
+    /** Reserves request memory for the user. Returns false if the budget is exhausted. */
     boolean take(String user, int bytes) {
         if (!requests.of(user).take(bytes)) {
             return false;

@@ -6,22 +6,22 @@ import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Lets reads of old messages give way to publishers: the less CPU the machine has left, the longer a thread rests after
- * each piece of work. It does not rest while there are no new messages, nor while a reader gets fewer than four old
- * messages for each new one of all topics: so every reader catches up. Any thread.
+ * Throttles backlog reads in favor of producers: the higher the CPU load, the longer a disk thread pauses after each
+ * task. There is no pause while no messages are published, or while a reader gets fewer than four backlog messages per
+ * newly published message, so every reader catches up. Thread-safe.
  */
 final class CatchUpPace {
 
-    /** Rests change so often. */
+    /** The interval at which the pause factor is recomputed. */
     static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** Old messages for each reader and new message, at least. */
+    /** The minimum number of backlog messages that each reader gets per newly published message. */
     static final int GAIN_MIN = 4;
 
-    /** Share of the machine's CPU in use up to which no thread has to rest. */
+    /** The CPU load up to which threads do not pause. */
     static final double EASY_LOAD = 0.35;
 
-    /** Rest after work of length 1, when no CPU is left. See {@code docs/reference/benchmarks.md}. */
+    /** The ratio of pause time to work time at full CPU load. See {@code docs/reference/benchmarks.md}. */
     static final int REST_MAX = 30;
 
     private final DoubleSupplier cpuLoad;
@@ -37,9 +37,9 @@ final class CatchUpPace {
     private double restFactor;
 
     /**
-     * @param cpuLoad of the machine since the last call, 0 to 1; negative if unknown
-     * @param newMessages that ever came
-     * @param readers of old messages now
+     * @param cpuLoad the machine's CPU load since the last call, from 0 to 1; negative if unknown
+     * @param newMessages the total number of published messages
+     * @param readers the current number of backlog readers
      */
     CatchUpPace(DoubleSupplier cpuLoad, LongSupplier newMessages, LongSupplier readers, LongSupplier nanoClock) {
         this.cpuLoad = cpuLoad;
@@ -50,12 +50,12 @@ final class CatchUpPace {
         this.newBefore = newMessages.getAsLong();
     }
 
-    /** Old messages left. */
+    /** Counts backlog messages that were sent to a reader. */
     void sent(long messages) {
         oldMessages.add(messages);
     }
 
-    /** How long a thread rests that read old messages for so long. */
+    /** Returns how long a thread must pause after reading backlog messages for the given time. */
     synchronized long restNanos(long workNanos) {
         long nowNanos = nanoClock.getAsLong();
         if (nowNanos - windowNanos >= WINDOW_NANOS) {
@@ -76,7 +76,7 @@ final class CatchUpPace {
         double wanted = came == 0 || left < GAIN_MIN * came * readers.getAsLong()
                 ? 0
                 : REST_MAX * Math.max(0, load - EASY_LOAD) / (1 - EASY_LOAD);
-        // By halves: else whole windows without rests would take turns with such that only rest.
+        // Smooth the factor. Otherwise windows without pauses would alternate with windows that only pause.
         restFactor = (restFactor + wanted) / 2;
     }
 }

@@ -25,8 +25,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A {@link FetchResponse} on its way out. Serialized as the generated class would, except that stored commands go from
- * their entries straight into the network buffer: once gRPC's sendMessage has returned, the entries are not needed.
+ * An outgoing {@link FetchResponse}. The bytes equal those of the generated class, but stored commands are copied from
+ * their log entries directly into the network buffer. The entries are no longer needed once gRPC's sendMessage has
+ * returned.
  */
 final class FetchAnswer {
 
@@ -37,7 +38,7 @@ final class FetchAnswer {
     private final List<Part> parts;
     private final int sizeBytes;
 
-    @SuppressWarnings("ArrayRecordComponent") // written once, never compared
+    @SuppressWarnings("ArrayRecordComponent") // The array is written once and never compared.
     private record Part(byte[] head, Entry entry) {}
 
     private FetchAnswer(byte[] head, List<Part> parts, int sizeBytes) {
@@ -46,7 +47,7 @@ final class FetchAnswer {
         this.sizeBytes = sizeBytes;
     }
 
-    /** An answer without messages. */
+    /** Creates a response without messages. */
     static FetchAnswer empty(long correlation, Code code, String message, long nextOffset, Bounds bounds) {
         byte[] bytes = head(correlation, code, message, nextOffset, bounds);
         return new FetchAnswer(bytes, List.of(), bytes.length);
@@ -68,7 +69,7 @@ final class FetchAnswer {
         return sizeBytes;
     }
 
-    /** Collects runs that follow each other. */
+    /** Builds a response from consecutive message runs. */
     static final class Builder {
 
         private final List<Part> parts = new ArrayList<>();
@@ -79,8 +80,8 @@ final class FetchAnswer {
         private final String group;
 
         /**
-         * @param topic by its full name
-         * @param group the reading consumer group by its full name; empty if nothing is skipped
+         * @param topic the full topic name
+         * @param group the full name of the reading consumer group; if empty, messages for other groups are not skipped
          */
         Builder(String topic, String group) {
             this.topic = topic;
@@ -112,7 +113,7 @@ final class FetchAnswer {
             Entry entry = skipped
                     ? Entry.of(stored.index(), stored.term(), stored.type(), ByteBuffer.allocate(0))
                     : readable(run, stored);
-            // Single messages that were cut out, or made of a batch, begin with the run.
+            // A payload that was sliced or expanded from a batch starts with the first message of the run.
             boolean isCut = skipped || (entry != stored && Command.kindOf(entry.payload()) == Command.Kind.PUBLISH);
             append(run, entry, isCut ? 0 : run.firstOrdinal());
             return true;
@@ -154,7 +155,7 @@ final class FetchAnswer {
             nextOffset = run.endOffset();
         }
 
-        /** Clients know commands that store messages of one queue, and no others. */
+        /** Converts the entry to a format that clients can decode: a command that stores the messages of one queue. */
         private Entry readable(MessageRun run, Entry entry) {
             ByteBuffer payload = entry.payload();
             if (Command.kindOf(payload) == Command.Kind.RELEASE_COMPACT) {
@@ -176,9 +177,12 @@ final class FetchAnswer {
             return Entry.of(entry.index(), entry.term(), entry.type(), messages.encode());
         }
 
-        /** Clients do not look for message groups in compact batches. */
+        /**
+         * Expands a compact batch into single messages, because clients do not read message groups from compact
+         * batches.
+         */
         private PublishBatch singly(MessageRun run, CompactBatch batch) {
-            // The leader has opened the bodies before it stored them.
+            // The leader has verified that the bodies can be decompressed.
             Expansion expansion = new Expansion(batch, batch.openBodies().orElseThrow(), topic);
             List<ByteBuffer> messages = new ArrayList<>(run.count());
             int bytes = 0;
@@ -229,7 +233,7 @@ final class FetchAnswer {
         }
     }
 
-    /** Outgoing only: clients read these in their own way. */
+    /** Serializes responses only. Clients have their own parser. */
     static final class Marshaller implements MethodDescriptor.Marshaller<FetchAnswer> {
         @Override
         public InputStream stream(FetchAnswer answer) {

@@ -3,17 +3,17 @@ package io.argosy.broker.protocol.stream;
 import java.time.Duration;
 
 /**
- * Bounds of Fetch streams.
+ * The limits of Fetch streams.
  *
- * @param answerBytesMax of stored commands in one answer, unless the first is larger; what clients ask for is cut to
- *     it. 1 MiB
- * @param requestsMax of one stream that are not answered; those beyond it are refused. 65,536: one per queue that a
- *     client may read
- * @param readyBytes of answers that a stream hands to the network ahead; too little leaves gaps, too much is memory per
- *     slow client, so that it becomes less the more streams there are. 1 MiB
- * @param waitMax a client waits for messages at most this long before it is told that there are none. 30 s
- * @param tailThreads threads that answer from memory. 2
- * @param diskThreads threads that read from the disk, each with room for an answer. 2
+ * @param answerBytesMax the maximum payload of a response, unless its first entry is larger; caps the size that clients
+ *     request. Default: 1 MiB
+ * @param requestsMax the maximum number of pending requests per stream. Default: 65,536, one per queue that a client
+ *     may read
+ * @param readyBytes the response bytes that a stream buffers for the network; reduced as more streams open. A low value
+ *     leaves the network idle, and a high value wastes memory on slow clients. Default: 1 MiB
+ * @param waitMax the maximum long-polling time. Default: 30 s
+ * @param tailThreads the number of threads that serve requests from memory. Default: 2
+ * @param diskThreads the number of threads that read from disk, each with a buffer for one response. Default: 2
  */
 public record FetchConfig(
         int answerBytesMax, int requestsMax, int readyBytes, Duration waitMax, int tailThreads, int diskThreads) {

@@ -10,7 +10,7 @@ import io.argosy.server.listener.ClientConnection;
  */
 final class FetchMemory {
 
-    /** The objects of a pending request, beside its names. */
+    /** The estimated heap size of a pending request, excluding its names. */
     private static final int REQUEST_BYTES = 256;
 
     /** The reservation size, so that most requests do not touch the budget that all streams share. */

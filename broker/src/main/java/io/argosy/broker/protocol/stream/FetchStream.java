@@ -37,20 +37,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One Fetch stream. Requests are answered one at a time, those with messages in the order in which these can be had; a
- * request at the end of its queue waits aside.
+ * The server side of one Fetch stream. Requests are served one at a time, in the order in which they become ready. A
+ * request at the end of its queue is parked until a message arrives.
  *
- * <p>Codes: OK with messages; MESSAGE_NOT_FOUND if none came in time; OFFSET_NOT_FOUND outside of the queue, with the
- * nearest offset that exists as next_offset, after the end only from a leader: others may not know the end yet;
- * HA_NOT_AVAILABLE if this replica lacks the entry or it is damaged here, while another may have it; ILLEGAL_TOPIC,
- * TOPIC_NOT_FOUND, ILLEGAL_OFFSET, BAD_REQUEST; PRECONDITION_FAILED if the offset belongs to a deleted topic of the same
- * name, with the first offset of the new topic as next_offset.
+ * <p>Response codes:
+ * <ul>
+ *   <li>OK: the response contains messages.
+ *   <li>MESSAGE_NOT_FOUND: no message arrived in time.
+ *   <li>OFFSET_NOT_FOUND: the offset is out of range, and next_offset is the nearest valid offset. Only the leader
+ *       reports an offset past the end, because followers may lag.
+ *   <li>HA_NOT_AVAILABLE: the entry is missing or corrupt on this replica, but another replica may have it.
+ *   <li>PRECONDITION_FAILED: the offset belongs to a deleted topic of the same name, and next_offset is the first
+ *       offset of the new topic.
+ *   <li>ILLEGAL_TOPIC, TOPIC_NOT_FOUND, ILLEGAL_OFFSET, BAD_REQUEST: the request is invalid.
+ * </ul>
  */
 final class FetchStream extends ServerCall.Listener<FetchRequest> {
 
     private static final Logger log = LoggerFactory.getLogger(FetchStream.class);
 
-    /** Answers in one go before other streams get the thread. */
+    /** The maximum number of requests served before the worker yields to other streams. */
     private static final int TURNS_MAX = 4;
 
     private static final int REQUEST_BYTES_MAX = 1 << 10;
@@ -67,7 +73,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private final StreamCaller caller;
     private final BatchReads reads;
 
-    // Guarded by this; gRPC's threads, the applier, timers and workers meet here, and never for longer than a look.
+    // Guarded by this. gRPC's threads, the applier, timers and workers each hold the lock only briefly.
     private final Deque<Request> ready = new ArrayDeque<>();
     private final Set<Request> parked = new LinkedHashSet<>();
     private boolean running;
@@ -75,7 +81,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private boolean ended;
     private boolean inboundPaused;
     private boolean checksMemoryLater;
-    /** Requests that wait because of a quota or a paused consumer group. */
+    /** The number of requests that wait because of a quota or a paused consumer group. */
     private int slowed;
 
     private final FetchMemory memory;
@@ -83,12 +89,12 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private long timerAtNanos = Long.MAX_VALUE;
     private Optional<Timers.Handle> timer = Optional.empty();
 
-    // Of the worker that runs it; workers follow each other through the lock.
-    /** The last answer came from the disk, so the next one will. */
+    // Only the current worker writes the following fields. The lock orders successive workers.
+    /** Whether the last response was read from disk, so that the next request runs on a disk thread. */
     private volatile boolean onDisk;
-    /** The last request was answered from there. */
+    /** Whether the request that was just served read from disk. */
     private boolean readDisk;
-    /** What a run of the index usually stands for. */
+    /** The moving average of the payload size of a message run. */
     private int runBytes = 16 << 10;
 
     private final class Request implements WaitingFetches.Waiter {
@@ -96,7 +102,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         final long waitUntilNanos;
         int parkedTopicId;
 
-        // Of the worker that serves it.
+        // Only the worker that serves the request accesses the following fields.
         Optional<UserQuota> quota = Optional.empty();
         boolean slowed;
         long slowedUntilNanos;
@@ -125,7 +131,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         this.memory = new FetchMemory(caller.connection(), caller.identity().user());
     }
 
-    // ---- gRPC's threads ----
+    // The following methods run on gRPC's threads.
 
     void begin() {
         call.setOnReadyThreshold(fetching.readyBytes());
@@ -152,7 +158,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         schedule();
     }
 
-    /** Many requests may wait: one that is larger than any legal one keeps only its number, and is refused. */
+    /**
+     * Replaces an oversized request with one that has only its correlation ID and will be rejected. This bounds the
+     * memory of pending requests.
+     */
     private static FetchRequest bounded(FetchRequest message) {
         return message.getSerializedSize() <= REQUEST_BYTES_MAX
                 ? message
@@ -208,14 +217,14 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         fetching.closed(this);
     }
 
-    // ---- any thread ----
+    // The following methods may run on any thread.
 
-    /** It reads old messages. */
+    /** Returns whether the stream is reading a backlog from disk. */
     boolean isOnDisk() {
         return onDisk;
     }
 
-    /** No more answers: the client opens another stream, here or elsewhere. */
+    /** Ends the stream without further responses. The client then opens a new stream, possibly at another replica. */
     void end() {
         synchronized (this) {
             ending = true;
@@ -243,7 +252,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         return true;
     }
 
-    // ---- one worker at a time ----
+    // The following methods run on one worker at a time.
 
     private void run() {
         long begunNanos = fetching.leading().timers().nanoTime();
@@ -254,7 +263,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             Request next;
             synchronized (this) {
                 if (ended || ending || ready.isEmpty() || !call.isReady() || waitsForMemory()) {
-                    // From here on another worker may serve the stream: this one decides nothing any more.
+                    // Another worker may take over the stream from here on, so this worker must make no further
+                    // decisions.
                     running = false;
                     again = false;
                     close = ending && !ended;
@@ -308,7 +318,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         return true;
     }
 
-    /** False if it must be done where reading the disk is allowed. */
+    /** Serves or parks the request. Returns false if the request must be repeated on a disk thread. */
     private boolean serve(Request request) {
         readDisk = false;
         FetchRequest ask = request.ask;
@@ -344,8 +354,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     }
 
     /**
-     * It waits as for new messages, and is refused if that does not help: a client that got nothing would ask again at
-     * once.
+     * Delays a request that exceeds a quota, and rejects it only when its wait time is over. An immediate response
+     * would make the client retry immediately.
      */
     private boolean slow(Request request, UserQuota quota, UsedUp usedUp, long nowNanos) {
         if (!request.slowed) {
@@ -495,7 +505,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
                     0);
         }
         request.parkedTopicId = topicId;
-        onDisk = false; // The next messages are new.
+        onDisk = false; // The next messages will be in memory.
         synchronized (this) {
             if (ended) {
                 return true;
@@ -506,7 +516,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         fetching.waiting().add(topicId, ask.getQueueId(), request);
         boolean came = cursor.isReady();
         synchronized (this) {
-            // Its time may have come before it could be found.
+            // The request may have timed out before it was registered.
             if (!came && parked.contains(request)) {
                 return true;
             }
@@ -516,9 +526,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         return true;
     }
 
-    // ---- time ----
-
-    /** One timer for all that wait: for the one that waits shortest. Under the lock. */
+    /** Sets the stream's single timer to the earliest deadline of the parked requests. The caller holds the lock. */
     private void armTimer(long atNanos, long leftNanos) {
         if (timer.isPresent() && timerAtNanos - atNanos <= 0) {
             return;
@@ -553,8 +561,6 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         late.forEach(request -> fetching.waiting().remove(request.parkedTopicId, request.ask.getQueueId(), request));
         schedule();
     }
-
-    // ---- answering ----
 
     private boolean send(Request request, FetchAnswer answer, int payloadBytes) {
         call.sendMessage(answer);

@@ -26,15 +26,15 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Serves Fetch streams from what this replica applied: what is committed never changes, so that any replica may.
- * Streams that find their entries in memory never wait for those that read old ones from the disk.
+ * Serves Fetch streams from this replica's applied state. Any replica can do so, because committed messages never
+ * change. Separate thread pools ensure that reads from memory never wait for reads from disk.
  */
 public final class Fetching implements AutoCloseable {
 
-    /** Beside the entries of an answer: what else lies in the piece of the log that is read. */
+    /** The extra space in a read buffer, for other log data between the entries of a response. */
     private static final int ROOM_SLACK_BYTES = 128 << 10;
 
-    /** Of free memory, for one answer or what one stream hands over ahead. */
+    /** The divisor of the response memory budget that limits one response, or the buffered responses of a stream. */
     private static final int FREE_PARTS = 8;
 
     private static final int READY_BYTES_MIN = 32 << 10;
@@ -58,11 +58,10 @@ public final class Fetching implements AutoCloseable {
     private final LongAdder diskBytes = new LongAdder();
 
     /**
-     * @param identities whose access key a client has
-     * @param namespaces of clients that are kept apart
-     * @param quotas of the users whose clients read
-     * @param cpuLoad of the machine since the last call, 0 to 1; negative if unknown
-     * @param threadName begins the names of threads
+     * @param identities authenticates a client from its headers
+     * @param namespaces supplies the isolated client namespaces
+     * @param cpuLoad the machine's CPU load since the last call, from 0 to 1; negative if unknown
+     * @param threadName the prefix of the worker thread names
      */
     public Fetching(
             Leading leading,
@@ -105,7 +104,7 @@ public final class Fetching implements AutoCloseable {
         });
     }
 
-    /** To be told of new messages. */
+    /** Returns the listener that must be notified of new messages. */
     public QueueListener listener() {
         return waiting;
     }
@@ -121,37 +120,35 @@ public final class Fetching implements AutoCloseable {
         return stream;
     }
 
-    /** Of a stream that begins. */
+    /** Returns the caller of a new stream. */
     StreamCaller caller(ServerCall<?, ?> call, Metadata headers) {
         return StreamCaller.of(call, headers, identities, namespaces);
     }
 
-    /** Ends all streams; their clients open new ones, here or elsewhere. */
+    /** Ends all streams. Their clients open new ones, possibly at another replica. */
     void endStreams() {
         streams.forEach(FetchStream::end);
     }
 
-    /** Streams that are open; for metrics. */
+    /** Returns the number of open streams, for metrics. */
     public int openStreams() {
         return streams.size();
     }
 
-    /** Bytes of stored commands that were sent since the start; for metrics. */
+    /** Returns the payload bytes sent since startup, for metrics. */
     public long sentBytes() {
         return sentBytes.sum();
     }
 
-    /** Those of them that were read from the disk. */
+    /** Returns the part of {@link #sentBytes} that was read from disk. */
     public long diskBytes() {
         return diskBytes.sum();
     }
 
-    /** Bytes of answers that wait for their clients; for metrics. */
+    /** Returns the size of the responses that clients have not read yet, for metrics. */
     public long underWayBytes() {
         return underWayBytes.get();
     }
-
-    // ---- for the streams ----
 
     Leading leading() {
         return leading;
@@ -169,7 +166,7 @@ public final class Fetching implements AutoCloseable {
         return waiting;
     }
 
-    /** Room to read entries into, of the calling thread. */
+    /** Returns the calling thread's buffer for reading log entries. */
     ByteBuffer room() {
         return rooms.get();
     }
@@ -186,7 +183,7 @@ public final class Fetching implements AutoCloseable {
         sentBytes.add(bytes);
     }
 
-    /** What was read from the disk, beside {@link #sent}. */
+    /** Counts a response that was read from disk. The caller also calls {@link #sent}. */
     void sentFromDisk(int bytes, long messages) {
         diskBytes.add(bytes);
         pace.sent(messages);
@@ -196,24 +193,27 @@ public final class Fetching implements AutoCloseable {
         try {
             (disk ? diskWorkers : tailWorkers).execute(task);
         } catch (RejectedExecutionException e) {
-            // The broker stops; its port is closed, and clients go elsewhere.
+            // The broker is stopping. Its port is closed, and clients move to other replicas.
             assert tailWorkers.isShutdown();
         }
     }
 
-    /** On a thread that reads from the disk, after a piece of work. */
+    /** Pauses the calling disk thread in proportion to the work that it has just done. */
     void rest(long workNanos) {
         LockSupport.parkNanos(this, pace.restNanos(workNanos));
     }
 
-    /** Largest answer now: small ones while other clients hold much memory, so that those that read go on. */
+    /**
+     * Returns the current response size limit. It shrinks while other clients hold much memory, so that active readers
+     * still progress.
+     */
     int answerBytesMax() {
         return (int) leading.answers().share(config.answerBytesMax(), FREE_PARTS);
     }
 
     /**
-     * What a new stream hands to the network ahead. The part of the n-th one shrinks with n: if no client reads, all of
-     * them together hold a few times an eighth of the memory for answers, however many they are.
+     * Returns the response bytes that a new stream may buffer. The n-th stream gets 1/n of an eighth of the response
+     * budget, so even many stalled streams together hold only a few eighths.
      */
     int readyBytes() {
         long part = leading.answers().max() / FREE_PARTS / Math.max(1, streams.size());

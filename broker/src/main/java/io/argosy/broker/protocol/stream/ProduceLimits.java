@@ -3,12 +3,12 @@ package io.argosy.broker.protocol.stream;
 import java.time.Duration;
 
 /**
- * Bounds of what one producer may have under way here; all together have the memory for clients' requests.
+ * The limits of one Produce stream. All streams together are also bounded by the memory budget for client requests.
  *
- * @param streamBytesMax of one stream before the next batch is read from it; 16 MiB. Too small: queues of one producer
- *     wait for each other
- * @param windowBytes that a client may send ahead of what is read; 4 MiB. Too small: distant producers are slow
- * @param holdMax how long a batch waits for a leader, or because of a quota; 2.5 s. Clients give up after 3 s
+ * @param streamBytesMax the in-flight bytes at which the stream stops reading; 16 MiB by default. If too small, the
+ *     queues of one producer wait for each other
+ * @param windowBytes the flow-control window; 4 MiB by default. If too small, producers with high latency are slow
+ * @param holdMax how long a batch waits for a leader or a quota; 2.5 s by default. Clients time out after 3 s
  */
 public record ProduceLimits(long streamBytesMax, int windowBytes, Duration holdMax) {
 

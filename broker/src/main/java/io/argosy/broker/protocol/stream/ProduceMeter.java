@@ -1,11 +1,11 @@
 package io.argosy.broker.protocol.stream;
 
-/** Hears of every batch that was answered; any thread. */
+/** Records the status code and the latency of each produced batch. Called on any thread. */
 @FunctionalInterface
 public interface ProduceMeter {
 
     ProduceMeter NONE = (code, tookNanos) -> {};
 
-    /** @param code a number of apache.rocketmq.v2.Code */
+    /** @param code the numeric value of an apache.rocketmq.v2.Code */
     void answered(int code, long tookNanos);
 }

@@ -32,12 +32,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One producer's stream. Batches are proposed in the order in which they came; they wait here while there is no leader,
- * and if another replica leads, the client is told its address.
+ * The server side of one Produce stream. Batches are proposed in arrival order. They wait while there is no leader, and
+ * the client is redirected if another replica is the leader.
  *
- * <p>For maintainers. As in the lane of unary calls, {@link #drain} is the only place that hands batches on, in
- * {@link Steps}. A request is answered once all its batches are decided, and its bytes count as under way until then;
- * while they are too many, gRPC is not asked for the next one, and the client's window closes.
+ * <p>As in the dispatcher of unary calls, only {@link #drain} dispatches batches, in {@link Steps}. A request gets its
+ * response when all its batches have an outcome, and counts as in flight until then. While too many bytes are in
+ * flight, the stream stops reading, which closes the client's flow-control window.
  */
 final class ProduceStream extends ServerCall.Listener<BatchIn> {
 
@@ -51,17 +51,20 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
     private final BulkService service;
     private final Steps steps = new Steps(this, this::nextStep);
 
-    // Guarded by this: network threads, the applier and timers come here, and gRPC wants one at a time.
+    // Guarded by this. Network threads, the applier and timers all use the stream, and a gRPC call is not thread-safe.
     private final Deque<Request> waiting = new ArrayDeque<>();
     private Timers.@Nullable Handle holdTimer;
     private long bytesUnderWay;
     private int requestsUnderWay;
     private boolean paused;
     private long waitingBytes;
-    /** There while the first request waits because of a quota: all that wait count there. */
+    /**
+     * Present while a quota delays the first request. All waiting requests are then charged to that user's waiting
+     * bytes.
+     */
     private Optional<Slowed> slowed = Optional.empty();
 
-    /** The one whose batches come here; a client has one. */
+    /** The producer ID of the stream's batches. A client normally uses only one. */
     private volatile long producer;
 
     private boolean producerIsNoted;
@@ -72,9 +75,9 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
     private record Slowed(UserQuota user, Quota quota) {}
 
     /**
-     * Its outcomes are guarded by the stream.
+     * A request and the outcomes of its batches so far, which the stream's lock guards.
      *
-     * @param topic by its full name
+     * @param topic the full topic name
      */
     private record Request(BatchIn in, String topic, long arrivalNanos, ProduceResponse.Builder outcomes) {
 
@@ -129,7 +132,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         drain();
     }
 
-    /** One for which there is no room. */
+    /** Rejects all batches of a request that exceeds a memory limit. */
     private void refuseAtOnce(Request request, BrokerError why) {
         for (int ordinal = 0; ordinal < request.in.batches().size(); ordinal++) {
             add(request, refused(request, ordinal, ErrorStatuses.code(why.code()), why.text(), ""));
@@ -138,7 +141,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         call.request(1);
     }
 
-    /** Hands on what can be handed on now. Call after anything that may have made that possible. */
+    /** Dispatches all requests that can be dispatched now. Call this after any change that may allow a dispatch. */
     void drain() {
         steps.take();
     }
@@ -180,7 +183,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         return Optional.of(() -> take(first, true));
     }
 
-    /** False if the user has too much waiting already. */
+    /** Marks the stream as throttled. Returns false if the user already has too many waiting bytes. */
     private boolean isSlowed(UserQuota user, Quota quota) {
         if (slowed.isEmpty()) {
             if (!user.mayWait(waitingBytes, service.slowedBytesMax())) {
@@ -308,7 +311,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         return caller.identity().user();
     }
 
-    /** It has stored a batch: from now on its number is of this user, unless another one was faster. */
+    /** Assigns the producer ID to this user after a batch was stored, unless another user has claimed the ID first. */
     private void note(long by) {
         String user = user();
         synchronized (this) {
@@ -436,7 +439,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         requestsUnderWay--;
     }
 
-    /** The client sends no more; what is under way is answered first. */
+    /** Ends the stream after responding to the in-flight requests, because the client has finished sending. */
     @Override
     public void onHalfClose() {
         end();

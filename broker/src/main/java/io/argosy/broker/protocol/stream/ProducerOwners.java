@@ -7,13 +7,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Which user each producer belongs to, as this replica has seen since it started. Message ids tell the number of their
- * producer to all who read them, and with that number another one could pass its batches off as newer ones: those of
- * the producer would then count as repetitions. Any thread; asked once by each stream.
+ * Maps producer IDs to the users that own them, as seen by this replica since startup. Message IDs reveal the producer
+ * ID to every consumer. Without this check, another user could publish with that ID and higher sequence numbers, so
+ * that the real producer's batches would be dropped as duplicates. Thread-safe; each stream normally checks once.
  */
 final class ProducerOwners {
 
-    /** As many as the state remembers. */
+    /** The maximum number of owners, equal to the number of producers that the replicated state tracks. */
     private static final int MAX = 1_000_000;
 
     private static final long LOOK_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -37,16 +37,16 @@ final class ProducerOwners {
         this.lookedNanos = nanoClock.getAsLong();
     }
 
-    /** Whether the producer belongs to another user. Without access keys, nobody can be told from others. */
+    /** Returns whether the producer ID belongs to another user. Always false for a caller without a user. */
     synchronized boolean isOfAnother(long producer, String user) {
         Owner owner = owners.get(producer);
         return owner != null && !user.isEmpty() && !owner.user.equals(user);
     }
 
     /**
-     * The user has messages of the producer in the log.
+     * Claims a producer ID for a user who has stored a batch with it.
      *
-     * @return whether it is noted: then call {@link #release} when the stream ends
+     * @return whether the claim was recorded; if so, call {@link #release} when the stream ends
      */
     synchronized boolean claim(long producer, String user) {
         long now = nanoClock.getAsLong();
@@ -65,7 +65,10 @@ final class ProducerOwners {
         return true;
     }
 
-    /** Later the log does not remember its sequence either. */
+    /**
+     * Returns whether the producer has been idle so long that the replicated state has dropped its sequence numbers
+     * too.
+     */
     private static boolean isForgotten(long nanos) {
         return nanos >= TimeUnit.MILLISECONDS.toNanos(CompactApplier.WINDOW_MILLIS);
     }

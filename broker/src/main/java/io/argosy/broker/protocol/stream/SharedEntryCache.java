@@ -12,10 +12,12 @@ import java.util.Optional;
  */
 final class SharedEntryCache {
 
-    /** About 8 MiB, because the leader limits a multi-queue entry to 32 KiB of batches. */
+    /**
+     * The capacity, which amounts to about 8 MiB because the leader limits a multi-queue entry to 32 KiB of batches.
+     */
     static final int ENTRIES_MAX = 256;
 
-    /** By log index, the least recently used entry first. */
+    /** The entries by log index, least recently used first. */
     private final Map<Long, Entry> entries = new LinkedHashMap<>(2 * ENTRIES_MAX, 0.75f, true);
 
     synchronized Optional<Entry> get(long logIndex) {

@@ -11,8 +11,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The client that opened a stream. A stream may outlive the secret with which it was opened: so that is looked at each
- * time.
+ * The client that opened a stream. Its identity is verified on each use, because a stream may outlive the secret with
+ * which it was opened.
  */
 record StreamCaller(
         ClientHeaders headers,

@@ -7,17 +7,20 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntPredicate;
 
-/** Fetches that wait for messages, by queue. Any thread; waking only hands over. */
+/**
+ * The parked fetch requests of each queue, which are woken when a message arrives. Thread-safe; waking only schedules
+ * work on another thread.
+ */
 final class WaitingFetches implements QueueListener {
 
-    /** Something that waits; told at most once for each time it waited. */
+    /** A parked request. It is woken at most once per registration. */
     interface Waiter {
         void wake();
     }
 
     private final ConcurrentHashMap<Long, List<Waiter>> byQueue = new ConcurrentHashMap<>();
 
-    /** The caller must look at the queue once more afterwards: a message may have come in between. */
+    /** Registers a waiter. The caller must then check the queue again, because a message may have arrived meanwhile. */
     void add(int topicId, int queueId, Waiter waiter) {
         byQueue.compute(key(topicId, queueId), (key, waiters) -> {
             List<Waiter> all = waiters == null ? new ArrayList<>(2) : waiters;
@@ -38,7 +41,7 @@ final class WaitingFetches implements QueueListener {
         wake(key(topicId, queueId));
     }
 
-    /** Wakes those whose topic passes. */
+    /** Wakes the waiters of all topics whose ID matches the predicate. */
     void wakeTopics(IntPredicate topics) {
         for (Long key : Set.copyOf(byQueue.keySet())) {
             if (topics.test((int) (key >> 32))) {

@@ -1,10 +1,10 @@
 /**
- * The bulk plane (argosy/v1/bulk.proto): long streams of Argosy's own clients on the client port. Only a leader stores
- * batches; other replicas name the leader. Every replica serves what it applied. What goes out is not split into
- * single messages.
+ * The streaming protocol of the Argosy client (argosy/v1/bulk.proto): long-lived Produce and Fetch streams on the
+ * client port. Only the leader stores batches; followers redirect producers to it. Every replica serves fetches from
+ * its applied state, and sends stored batches without splitting them into messages.
  *
- * <p>Handlers run on network threads and must not block. Fetch workers look for entries and answer, those that wait for
- * the disk apart from those that don't.
+ * <p>Handlers run on network threads and must not block. Fetch workers load entries and respond, with separate pools
+ * for reads from memory and from disk.
  */
 @NullMarked
 package io.argosy.broker.protocol.stream;
