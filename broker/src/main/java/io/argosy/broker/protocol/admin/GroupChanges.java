@@ -101,7 +101,7 @@ record GroupChanges(AdminParts parts, FeatureCalls features) {
     private static int checkedPriority(int priority) {
         if (priority < 0 || priority > Member.PRIORITY_MAX) {
             throw new IllegalArgumentException("invalid priority " + Integer.toUnsignedString(priority)
-                    + ": use a number from 0 to" + Member.PRIORITY_MAX);
+                    + ": use a number from 0 to " + Member.PRIORITY_MAX);
         }
         return priority;
     }
