@@ -15,7 +15,6 @@ import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.group.QueueRef;
 import io.argosy.broker.state.message.MessageScan;
-import io.argosy.broker.state.topic.TopicView;
 import io.argosy.server.session.ClientKey;
 import io.argosy.wire.name.ResourceNames;
 import java.nio.ByteBuffer;
@@ -122,7 +121,7 @@ public final class Explaining {
             boolean givenUp = !works
                     && !last.isStale()
                     && isLastAttempt.test(group, last.attempt())
-                    && !ResourceNames.isDeadLetters(topicName(place));
+                    && !ResourceNames.isDeadLetters(messages.stored().topics().nameOf(place.topicId()));
             return new Fate(
                     group,
                     place,
@@ -169,21 +168,14 @@ public final class Explaining {
      * known.
      */
     private List<String> unwantedBy(String group, Place place, ByteBuffer message) {
-        Set<Filter> filters = new HashSet<>(wanted.apply(group, topicName(place)));
+        Set<Filter> filters =
+                new HashSet<>(wanted.apply(group, messages.stored().topics().nameOf(place.topicId())));
         progress.keptFilters(group, place.topicId()).forEach(kept -> parse(kept).ifPresent(filters::add));
         MessageScan scan = new MessageScan();
         if (!scan.scan(message) || filters.stream().anyMatch(filter -> filter.matches(scan))) {
             return List.of();
         }
         return filters.stream().map(Filter::expression).sorted().toList();
-    }
-
-    private String topicName(Place place) {
-        return messages.stored()
-                .topics()
-                .topic(place.topicId())
-                .map(TopicView::name)
-                .orElse("");
     }
 
     private static Optional<Filter> parse(KeptFilter kept) {

@@ -33,6 +33,18 @@ final class AdminAnswers {
         return AdminStatus.newBuilder().setCode(code).setMessage(message).build();
     }
 
+    static AdminStatus invalid(String message) {
+        return status(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, message);
+    }
+
+    static AdminStatus failedPrecondition(String message) {
+        return status(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, message);
+    }
+
+    static AdminStatus notFound(String message) {
+        return status(AdminCode.ADMIN_CODE_NOT_FOUND, message);
+    }
+
     static AdminStatus noLeader(String groupName) {
         return status(
                 AdminCode.ADMIN_CODE_NO_LEADER,
@@ -51,8 +63,7 @@ final class AdminAnswers {
             return OK;
         }
         if (outcome instanceof Outcome.Refused<?> refused) {
-            return status(
-                    AdminCode.ADMIN_CODE_FAILED_PRECONDITION, refused.why().text());
+            return failedPrecondition(refused.why().text());
         }
         if (outcome instanceof Outcome.NotLeader) {
             return status(

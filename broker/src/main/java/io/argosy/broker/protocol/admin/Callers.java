@@ -62,13 +62,13 @@ final class Callers {
         return headers;
     }
 
-    /** Identifies callers on the admin port, who have already authenticated with the cluster secret. */
-    static final class WithSecret implements ServerInterceptor {
-        private final ClientRights rights;
+    private static <Q, A> ServerCall.Listener<Q> refuse(ServerCall<Q, A> call, Status status, String why) {
+        call.close(status.withDescription(why), new Metadata());
+        return new ServerCall.Listener<>() {};
+    }
 
-        WithSecret(ClientRights rights) {
-            this.rights = rights;
-        }
+    /** Identifies callers on the admin port, who have already authenticated with the cluster secret. */
+    record WithSecret(ClientRights rights) implements ServerInterceptor {
 
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(
@@ -78,8 +78,7 @@ final class Callers {
             try {
                 by = isPassedOn ? passedOnBy(headers) : PassedOnBy.getDefaultInstance();
             } catch (InvalidProtocolBufferException e) {
-                call.close(Status.INVALID_ARGUMENT.withDescription("the caller cannot be identified"), new Metadata());
-                return new ServerCall.Listener<>() {};
+                return refuse(call, Status.INVALID_ARGUMENT, "the caller cannot be identified");
             }
             boolean isHere = by.equals(PassedOnBy.getDefaultInstance());
             Operator operator = new Operator(
@@ -154,11 +153,6 @@ final class Callers {
                         .orElse(identity);
             }
             return identity;
-        }
-
-        private static <Q, A> ServerCall.Listener<Q> refuse(ServerCall<Q, A> call, Status status, String why) {
-            call.close(status.withDescription(why), new Metadata());
-            return new ServerCall.Listener<>() {};
         }
     }
 

@@ -4,7 +4,6 @@ import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
 import com.google.protobuf.Message;
 import io.argosy.broker.state.settings.SharedSettings;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.NoteKind;
@@ -130,9 +129,7 @@ final class ChangeWords {
     /** Extracts the status to record in the audit log from a response. */
     static AdminStatus outcome(Message answer) {
         return answer instanceof ReplaceSettingsResponse replaced && replaced.getOutdated()
-                ? AdminAnswers.status(
-                        AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
-                        "another command changed the same settings at the same time")
+                ? AdminAnswers.failedPrecondition("another command changed the same settings at the same time")
                 : (AdminStatus) answer.getField(answer.getDescriptorForType().findFieldByName("status"));
     }
 

@@ -205,8 +205,7 @@ final class Changes {
                     .build();
         }
         if (outcome instanceof Outcome.Later<Long> busy) {
-            return refused(AdminAnswers.status(
-                    AdminCode.ADMIN_CODE_FAILED_PRECONDITION, busy.reason() + "; try again in a moment"));
+            return refused(AdminAnswers.failedPrecondition(busy.reason() + "; try again in a moment"));
         }
         return refused(AdminAnswers.noLeader(parts.groupName()));
     }

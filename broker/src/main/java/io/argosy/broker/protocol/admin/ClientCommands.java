@@ -15,17 +15,14 @@ import java.util.List;
 record ClientCommands(ClientRegistry clients) {
 
     void list(ListClientsRequest request, OperatorCall<ListClientsResponse> call) {
-        call.answer(page(request));
-    }
 
-    private ListClientsResponse page(ListClientsRequest request) {
         int size = AdminAnswers.page(request.getLimit());
         Operator operator = Operator.current();
         List<SeenClient> found = seen(operator, request, size + 1);
         ListClientsResponse.Builder response =
                 ListClientsResponse.newBuilder().setStatus(AdminAnswers.OK).setMore(found.size() > size);
         found.stream().limit(size).map(client -> info(client, operator)).forEach(response::addClients);
-        return response.build();
+        call.answer(response.build());
     }
 
     /** Returns the clients that the caller may see: at least {@code count} of them, if that many exist. */

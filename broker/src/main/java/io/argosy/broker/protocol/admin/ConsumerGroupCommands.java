@@ -10,7 +10,6 @@ import io.argosy.broker.state.group.GroupViews.GroupView;
 import io.argosy.broker.state.group.GroupViews.QueueView;
 import io.argosy.broker.state.group.QueueRef;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.ConsumerMode;
 import io.argosy.proto.v1.DeleteGroupRequest;
@@ -47,23 +46,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Handles the admin requests that list, describe and delete consumer groups, or remove a group's topics and filters.
  */
-final class ConsumerGroupCommands {
+record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
 
     private static final Logger log = LoggerFactory.getLogger(ConsumerGroupCommands.class);
 
     private static final int FAILING_OF_QUEUE_MAX = 10;
 
     private static final int HOLDERS_MAX = 20;
-
-    private final AdminParts parts;
-    private final InstantSource clock;
-    private final Figures figures;
-
-    ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
-        this.clock = clock;
-        this.parts = parts;
-        this.figures = Figures.of(parts);
-    }
 
     void listGroups(ListGroupsRequest request, OperatorCall<ListGroupsResponse> call) {
         Operator operator = Operator.current();
@@ -105,7 +94,7 @@ final class ConsumerGroupCommands {
         }
         call.leadOr(
                 names,
-                () -> call.answer(response.addAllFigures(figures.ofGroups(page, readings))
+                () -> call.answer(response.addAllFigures(new Figures(parts).ofGroups(page, readings))
                         .setFiguresMillis(clock.millis())
                         .build()));
     }
@@ -120,7 +109,7 @@ final class ConsumerGroupCommands {
     }
 
     private void describeSettled(DescribeGroupRequest request, OperatorCall<DescribeGroupResponse> call) {
-        List<RefusedFilter> refused = figures.refusedFilters(request.getName());
+        List<RefusedFilter> refused = new Figures(parts).refusedFilters(request.getName());
         RemotingGroups remoting = parts.leading().remotingGroups();
         Optional<ConsumerMode> mode = remoting.mode(request.getName());
         // A group has no stored state if its consumers broadcast, or if all of its filters were rejected.
@@ -207,15 +196,12 @@ final class ConsumerGroupCommands {
         boolean inUse = filters(group, request.getTopic()).stream()
                 .anyMatch(filter -> filter.expression().strip().equals(expression));
         if (inUse) {
-            call.refuse(
-                    AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
-                    "a consumer in consumer group " + group + " uses the filter " + expression
-                            + ", or used it less than 2 minutes ago: stop the consumer first");
+            call.end(AdminAnswers.failedPrecondition("a consumer in consumer group " + group + " uses the filter "
+                    + expression + ", or used it less than 2 minutes ago: stop the consumer first"));
         } else if (found.isEmpty()) {
-            call.refuse(
-                    AdminCode.ADMIN_CODE_NOT_FOUND,
+            call.end(AdminAnswers.notFound(
                     "no messages in topic " + request.getTopic() + " are waiting for the filter " + expression
-                            + " of consumer group " + group + "; run 'argosy group describe' to list the filters");
+                            + " of consumer group " + group + "; run 'argosy group describe' to list the filters"));
         } else {
             log.info("filter dropped; the messages kept for it are skipped group={} filter={}", group, expression);
             List<KeptFilter> dropped = found.stream()
@@ -268,19 +254,16 @@ final class ConsumerGroupCommands {
     static boolean refusesForConsumers(AdminParts parts, String name, OperatorCall<?> call) {
         List<String> clients = parts.leading().clients().clientsOf(name);
         if (!clients.isEmpty()) {
-            call.refuse(
-                    AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+            call.end(AdminAnswers.failedPrecondition(
                     "consumer group " + name + " has connected consumers: " + String.join(", ", clients)
-                            + "; stop them first. A killed consumer is considered connected for 2 minutes");
+                            + "; stop them first. A killed consumer is considered connected for 2 minutes"));
         }
         return !clients.isEmpty() || refusesAfterFailover(parts, name, call);
     }
 
     /** Rejects the request and returns true if the group may have consumers that this new leader does not know yet. */
     private static boolean refusesAfterFailover(AdminParts parts, String name, OperatorCall<?> call) {
-        Optional<String> problem = parts.leading().offsetConsumers().failoverProblem(name);
-        problem.ifPresent(why -> call.refuse(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, why));
-        return problem.isPresent();
+        return call.failsPrecondition(parts.leading().offsetConsumers().failoverProblem(name));
     }
 
     void forgetTopic(ForgetTopicRequest request, OperatorCall<ForgetTopicResponse> call) {
@@ -300,18 +283,14 @@ final class ConsumerGroupCommands {
                 .map(TopicView::topicId)
                 .filter(id -> found.get().queues().stream().anyMatch(queue -> queue.topicId() == id));
         if (topicId.isEmpty()) {
-            call.refuse(
-                    AdminCode.ADMIN_CODE_NOT_FOUND,
-                    "consumer group " + group + " has not consumed from topic " + topic
-                            + "; run 'argosy group describe' to list its topics");
+            call.end(AdminAnswers.notFound("consumer group " + group + " has not consumed from topic " + topic
+                    + "; run 'argosy group describe' to list its topics"));
             return;
         }
         GroupReading reading = parts.leading().clients().readings().get(group);
         if (reading != null && reading.reads(topic)) {
-            call.refuse(
-                    AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
-                    "consumer group " + group + " is still reading topic " + topic
-                            + ": stop its consumers first. A killed consumer is considered connected for up to 2 minutes");
+            call.end(AdminAnswers.failedPrecondition("consumer group " + group + " is still reading topic " + topic
+                    + ": stop its consumers first. A killed consumer is considered connected for up to 2 minutes"));
             return;
         }
         if (refusesAfterFailover(parts, group, call)) {
@@ -328,8 +307,7 @@ final class ConsumerGroupCommands {
     }
 
     private static AdminStatus noSuchGroup(String name) {
-        return AdminAnswers.status(
-                AdminCode.ADMIN_CODE_NOT_FOUND,
+        return AdminAnswers.notFound(
                 "there is no consumer group " + name + "; run 'argosy group list' to list the consumer groups");
     }
 

@@ -1,6 +1,5 @@
 package io.argosy.broker.protocol.admin;
 
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.DrainRequest;
 import io.argosy.proto.v1.DrainResponse;
 import io.argosy.proto.v1.ReloadRequest;
@@ -47,15 +46,14 @@ final class ControlCommands {
 
     void setLogLevel(SetLogLevelRequest request, OperatorCall<SetLogLevelResponse> call) {
         if (levels.isEmpty()) {
-            call.refuse(
-                    AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+            call.end(AdminAnswers.failedPrecondition(
                     "cannot change the log level, because this broker is embedded in another program, which"
-                            + " controls logging");
+                            + " controls logging"));
             return;
         }
         call.end(levels.get()
                 .set(request.getLevel(), request.getPart(), Duration.ofMillis(request.getForMillis()))
-                .map(why -> AdminAnswers.status(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, why))
+                .map(why -> AdminAnswers.invalid(why))
                 .orElse(AdminAnswers.OK));
     }
 

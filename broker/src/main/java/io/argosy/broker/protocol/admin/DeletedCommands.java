@@ -31,19 +31,11 @@ import java.util.stream.Stream;
  * names but log entries use IDs, so a request is rejected unless its ID and name match. All requests run on the leader,
  * which has the latest state.
  */
-final class DeletedCommands {
+record DeletedCommands(AdminParts parts, InstantSource clock) {
 
     private static final String TOPIC = "topic";
     private static final String GROUP = "group";
     private static final int CONSUMERS_SHOWN = 10;
-
-    private final AdminParts parts;
-    private final InstantSource clock;
-
-    DeletedCommands(AdminParts parts, InstantSource clock) {
-        this.parts = parts;
-        this.clock = clock;
-    }
 
     /** Returns the name that the topic or group will have once it is restored. */
     static String newName(UndeleteRequest request) {
@@ -78,7 +70,7 @@ final class DeletedCommands {
                         .setName(topic.name())
                         .setId(topic.topicId())
                         .setUntilMillis(topic.deletedUntilMillis())
-                        .setMessages(Figures.of(parts).ofTopic(topic).getMessages())
+                        .setMessages(new Figures(parts).ofTopic(topic).getMessages())
                         .addAllProgress(parts.state().progress().readers(topic.topicId()).stream()
                                 .map(Reader::group)
                                 .filter(operator::seesGroup)
@@ -110,9 +102,7 @@ final class DeletedCommands {
 
     void undeleteTopic(UndeleteRequest request, OperatorCall<UndeleteResponse> call) {
         String name = newName(request);
-        Optional<String> problem = ResourceNames.topicProblem(name);
-        if (problem.isPresent()) {
-            call.refuse(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, problem.get());
+        if (call.isInvalid(ResourceNames.topicProblem(name))) {
             return;
         }
         Optional<TopicView> deleted = deletedTopic(request.getId(), request.getName());
@@ -129,13 +119,12 @@ final class DeletedCommands {
         }
         SortedMap<String, SortedSet<String>> pulling = withOtherOffsets(deleted.get(), request);
         if (!pulling.isEmpty()) {
-            call.refuse(
-                    AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+            call.end(AdminAnswers.failedPrecondition(
                     "pull consumers or remoting consumers of topic " + name + " are connected: " + shown(pulling)
                             + ". They would apply their current offsets to the restored topic and skip messages. Stop"
                             + " these consumers first, and restart them after the restore. A killed consumer is"
                             + " considered connected for 2 minutes. Alternatively, restore the deleted topic under"
-                            + " another name with --as");
+                            + " another name with --as"));
         } else if (request.getDryRun()) {
             call.end(AdminAnswers.OK);
         } else {
@@ -205,10 +194,10 @@ final class DeletedCommands {
 
     void undeleteGroup(UndeleteRequest request, OperatorCall<UndeleteResponse> call) {
         String name = newName(request);
-        Optional<String> problem = ResourceNames.groupProblem(name);
-        if (problem.isPresent()) {
-            call.refuse(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, problem.get());
-        } else if (parts.state().progress().deleted().stream()
+        if (call.isInvalid(ResourceNames.groupProblem(name))) {
+            return;
+        }
+        if (parts.state().progress().deleted().stream()
                 .noneMatch(group ->
                         group.groupId() == request.getId() && group.name().equals(request.getName()))) {
             call.end(unlessBack(
@@ -274,9 +263,7 @@ final class DeletedCommands {
     }
 
     private static AdminStatus missing(String kind, String name) {
-        return AdminAnswers.status(
-                AdminCode.ADMIN_CODE_NOT_FOUND,
-                "there is no such deleted " + kind + " " + name + "; run 'argosy " + kind
-                        + " list --deleted' to see what can be restored");
+        return AdminAnswers.notFound("there is no such deleted " + kind + " " + name + "; run 'argosy " + kind
+                + " list --deleted' to see what can be restored");
     }
 }

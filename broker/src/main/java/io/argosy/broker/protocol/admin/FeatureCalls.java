@@ -89,19 +89,16 @@ record FeatureCalls(Upgrade upgrade, LeaderAdmin others) {
     }
 
     void hold(HoldFeaturesRequest request, OperatorCall<HoldFeaturesResponse> call) {
-        AdminStatus status = hold(request.getLevel());
-        call.end(status);
+        call.end(hold(request.getLevel()));
     }
 
     private AdminStatus hold(int level) {
         int inForce = upgrade.level().inForce();
         if (level < Feature.LEVEL_FIRST) {
-            return AdminAnswers.status(
-                    AdminCode.ADMIN_CODE_INVALID_ARGUMENT, "the lowest feature level is " + Feature.LEVEL_FIRST);
+            return AdminAnswers.invalid("the lowest feature level is " + Feature.LEVEL_FIRST);
         }
         if (level < inForce) {
-            return AdminAnswers.status(
-                    AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+            return AdminAnswers.failedPrecondition(
                     "the broker group is already at feature level " + inForce + ", and the level cannot be lowered");
         }
         try {
@@ -121,7 +118,7 @@ record FeatureCalls(Upgrade upgrade, LeaderAdmin others) {
                 return;
             }
             AdminStatus status = outcome instanceof Outcome.Refused refused
-                    ? AdminAnswers.status(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, refused.why())
+                    ? AdminAnswers.failedPrecondition(refused.why())
                     : AdminAnswers.OK;
             call.answer(RaiseFeaturesResponse.newBuilder()
                     .setStatus(status)

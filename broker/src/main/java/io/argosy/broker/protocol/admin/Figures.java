@@ -1,11 +1,7 @@
 package io.argosy.broker.protocol.admin;
 
-import io.argosy.broker.leader.consume.Consuming;
 import io.argosy.broker.leader.leases.Outage;
-import io.argosy.broker.leader.remoting.RemotingGroups;
-import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.leader.session.GroupReading;
-import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.group.GroupViews.GroupView;
 import io.argosy.broker.state.group.GroupViews.QueueView;
 import io.argosy.broker.state.group.TopicProgress;
@@ -20,24 +16,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Computes the message counts of topics and the lag of consumer groups from this replica's applied state. */
-record Figures(ReplicatedState state, ClientRegistry registry, Consuming consuming, RemotingGroups remoting) {
-
-    static Figures of(AdminParts parts) {
-        return new Figures(
-                parts.state(),
-                parts.leading().clients(),
-                parts.leading().consuming(),
-                parts.leading().remotingGroups());
-    }
+/** Computes the message counts of topics and the lag of consumer groups from this replica's applied parts.state(). */
+record Figures(AdminParts parts) {
 
     TopicFigures ofTopic(TopicView topic) {
         long messages = 0;
         long written = 0;
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
             // Read the start offset first, because it can advance up to the end offset concurrently.
-            long first = state.queues().minOffset(topic.topicId(), queueId);
-            long end = state.queues().maxOffset(topic.topicId(), queueId);
+            long first = parts.state().queues().minOffset(topic.topicId(), queueId);
+            long end = parts.state().queues().maxOffset(topic.topicId(), queueId);
             messages += Math.max(0, end - first); // The topic may be deleted concurrently.
             written += end;
         }
@@ -50,7 +38,7 @@ record Figures(ReplicatedState state, ClientRegistry registry, Consuming consumi
 
     /** Returns the statistics of the consumer groups, in the order of {@code names}. */
     List<GroupFigures> ofGroups(List<String> names, Map<String, GroupReading> readings) {
-        Map<String, Integer> clients = registry.countByGroup();
+        Map<String, Integer> clients = parts.leading().clients().countByGroup();
         return names.stream()
                 .map(name -> ofGroup(name, clients.getOrDefault(name, 0), Optional.ofNullable(readings.get(name))))
                 .toList();
@@ -60,19 +48,20 @@ record Figures(ReplicatedState state, ClientRegistry registry, Consuming consumi
         GroupFigures.Builder figures =
                 GroupFigures.newBuilder().setName(name).setClients(clients).setDeadLetters(deadLetters(name));
         List<QueueView> queues =
-                state.progress().group(name).map(GroupView::queues).orElse(List.of());
+                parts.state().progress().group(name).map(GroupView::queues).orElse(List.of());
         long lag = 0;
         long inFlight = 0;
         long done = 0;
         long deletedUnread = 0;
         OptionalLong oldestMillis = OptionalLong.empty();
-        for (TopicProgress progress : TopicProgress.of(queues, state.queues()::millisAt)) {
+        for (TopicProgress progress : TopicProgress.of(queues, parts.state().queues()::millisAt)) {
             lag += progress.lag();
             inFlight += progress.inFlight();
             done += progress.done();
             deletedUnread += progress.deletedUnread();
             oldestMillis = TopicProgress.earlier(oldestMillis, progress.oldestMillis());
-            state.topics()
+            parts.state()
+                    .topics()
                     .topic(progress.topicId())
                     .ifPresent(topic ->
                             figures.addTopics(topic.name()).addByTopic(inTopic(name, topic, progress, reading)));
@@ -81,7 +70,7 @@ record Figures(ReplicatedState state, ClientRegistry registry, Consuming consumi
             figures.addAllRefusedFilters(refusedFilters(name));
         }
         return figures.setLag(lag)
-                .addAllConflicts(remoting.conflicts(name))
+                .addAllConflicts(parts.leading().remotingGroups().conflicts(name))
                 .setInFlight(inFlight)
                 .setDone(done)
                 .setDeletedUnread(deletedUnread)
@@ -92,7 +81,7 @@ record Figures(ReplicatedState state, ClientRegistry registry, Consuming consumi
     private GroupTopicFigures inTopic(
             String group, TopicView topic, TopicProgress progress, Optional<GroupReading> reading) {
         Optional<Outage.Waiting> waiting =
-                consuming.waiting(group, topic.topicId()).filter(any -> progress.lag() > 0);
+                parts.leading().consuming().waiting(group, topic.topicId()).filter(any -> progress.lag() > 0);
         return GroupTopicFigures.newBuilder()
                 .setTopic(topic.name())
                 .setLag(progress.lag())
@@ -104,13 +93,16 @@ record Figures(ReplicatedState state, ClientRegistry registry, Consuming consumi
                 .setAllFailRefused(waiting.filter(Outage.Waiting::refused).isPresent())
                 .setDone(progress.done())
                 .setDeletedUnread(progress.deletedUnread())
-                .setFailing(state.progress().countFailing(group, topic.topicId()))
-                .setAbsentFilters(progress.lag() > progress.inFlight() ? consuming.countAbsentFilters(group, topic) : 0)
+                .setFailing(parts.state().progress().countFailing(group, topic.topicId()))
+                .setAbsentFilters(
+                        progress.lag() > progress.inFlight()
+                                ? parts.leading().consuming().countAbsentFilters(group, topic)
+                                : 0)
                 .build();
     }
 
     List<RefusedFilter> refusedFilters(String group) {
-        return registry.refusedFilters(group).stream()
+        return parts.leading().clients().refusedFilters(group).stream()
                 .map(filter -> RefusedFilter.newBuilder()
                         .setClientId(filter.clientId())
                         .setTopic(filter.topic())
@@ -122,7 +114,8 @@ record Figures(ReplicatedState state, ClientRegistry registry, Consuming consumi
     }
 
     private long deadLetters(String group) {
-        return state.topics()
+        return parts.state()
+                .topics()
                 .topic(ResourceNames.DEAD_LETTER_PREFIX + group)
                 .map(letters -> ofTopic(letters).getMessages())
                 .orElse(0L);

@@ -36,7 +36,7 @@ record GroupChanges(AdminParts parts, FeatureCalls features) {
         try {
             asked = begin(request, parts.node().operations());
         } catch (IllegalArgumentException e) {
-            call.refuse(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+            call.end(AdminAnswers.invalid(String.valueOf(e.getMessage())));
             return;
         }
         decide(asked, call, decided);
@@ -117,7 +117,7 @@ record GroupChanges(AdminParts parts, FeatureCalls features) {
         try {
             to = request.getToId() == 0 ? Optional.empty() : Optional.of(new ReplicaId(request.getToId()));
         } catch (IllegalArgumentException e) {
-            call.refuse(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+            call.end(AdminAnswers.invalid(String.valueOf(e.getMessage())));
             return;
         }
         decide(parts.node().operations().transferLeadership(to), call, decided);
@@ -128,24 +128,22 @@ record GroupChanges(AdminParts parts, FeatureCalls features) {
         var unused = asked.whenComplete((result, failure) -> {
             if (failure != null) {
                 log.error("an operator's request failed", failure);
-                call.refuse(
+                call.end(AdminAnswers.status(
                         AdminCode.ADMIN_CODE_INTERNAL,
-                        AdminAnswers.cause(failure).toString());
+                        AdminAnswers.cause(failure).toString()));
             } else if (result instanceof OperatorResult.Done) {
                 decided.accept(AdminAnswers.OK, "");
             } else if (result instanceof OperatorResult.Refused refused) {
                 decided.accept(
-                        AdminAnswers.status(
-                                AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
-                                refused.why().text()),
+                        AdminAnswers.failedPrecondition(refused.why().text()),
                         refused.why().reason().name());
             } else if (result instanceof OperatorResult.NotLeader notLeader) {
                 call.askLeader(notLeader.leader());
             } else {
-                call.refuse(
+                call.end(AdminAnswers.status(
                         AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME,
                         "the leader changed while the request was in flight: check 'argosy raft status' before"
-                                + " trying again");
+                                + " trying again"));
             }
         });
     }

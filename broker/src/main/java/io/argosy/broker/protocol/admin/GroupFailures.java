@@ -2,7 +2,6 @@ package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.state.group.AppliedProgress;
 import io.argosy.broker.state.group.AppliedProgress.Refused;
-import io.argosy.broker.state.topic.TopicView;
 import io.argosy.broker.state.topic.Topics;
 import io.argosy.proto.v1.GroupFailure;
 import io.argosy.wire.protocol.FailureText;
@@ -28,7 +27,7 @@ record GroupFailures(AppliedProgress progress, Topics topics) {
             GroupFailure.Builder counted = byKind.computeIfAbsent(
                     new Refused(message.topicId(), kind),
                     first -> GroupFailure.newBuilder()
-                            .setTopic(name(message.topicId()))
+                            .setTopic(topics.nameOf(message.topicId()))
                             .setFailure(message.failure())
                             .setMore(refused.size() == LOOKS_MAX));
             counted.setMessages(counted.getMessages() + 1);
@@ -41,9 +40,5 @@ record GroupFailures(AppliedProgress progress, Topics topics) {
                 .sorted(Comparator.comparingLong(GroupFailure::getMessages).reversed())
                 .limit(KINDS_MAX)
                 .toList();
-    }
-
-    private String name(int topicId) {
-        return topics.topic(topicId).map(TopicView::name).orElse("");
     }
 }

@@ -34,41 +34,30 @@ record GroupSettingCommands(AdminParts parts, InstantSource clock) {
     private static final long DELAY_MILLIS_MAX = Duration.ofHours(12).toMillis();
 
     void configure(ConfigureGroupRequest request, OperatorCall<ConfigureGroupResponse> call) {
-        if (call.lacks(Feature.ATTEMPTS)) {
-            return;
-        }
-        if (request.hasKeepFiltersMillis() && call.lacks(Feature.KEPT_FILTERS)) {
-            return;
-        }
-        if (request.getIfAllFail() != IfAllFail.IF_ALL_FAIL_UNSPECIFIED && call.lacks(Feature.GROUPS_WAIT)) {
-            return;
-        }
-        if (request.getAckTimeoutMillis() != 0 && call.lacks(Feature.ACK_TIMEOUT)) {
+        if (call.lacks(Feature.ATTEMPTS)
+                || (request.hasKeepFiltersMillis() && call.lacks(Feature.KEPT_FILTERS))
+                || (request.getIfAllFail() != IfAllFail.IF_ALL_FAIL_UNSPECIFIED && call.lacks(Feature.GROUPS_WAIT))
+                || (request.getAckTimeoutMillis() != 0 && call.lacks(Feature.ACK_TIMEOUT))) {
             return;
         }
         String name = request.getName();
-        Optional<String> problem = ResourceNames.groupProblem(name).or(() -> problem(request));
-        if (problem.isPresent()) {
-            call.refuse(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, problem.get());
+        if (call.isInvalid(ResourceNames.groupProblem(name).or(() -> problem(request)))) {
             return;
         }
         boolean exists = parts.state().progress().groups().contains(name);
         if (request.getCreate() && exists && !parts.state().progress().isOnlyCopied(name)) {
-            call.refuse(
+            call.end(AdminAnswers.status(
                     AdminCode.ADMIN_CODE_ALREADY_EXISTS,
-                    "consumer group " + name + " already exists; use 'argosy group alter' to change its settings");
+                    "consumer group " + name + " already exists; use 'argosy group alter' to change its settings"));
             return;
         }
         if (!request.getCreate() && !exists) {
-            call.refuse(
-                    AdminCode.ADMIN_CODE_NOT_FOUND,
-                    "there is no consumer group " + name + "; create it with 'argosy group create'");
+            call.end(AdminAnswers.notFound(
+                    "there is no consumer group " + name + "; create it with 'argosy group create'"));
             return;
         }
         GroupSettings settings = settings(request);
-        Optional<String> ignored = startProblem(name, settings);
-        if (ignored.isPresent()) {
-            call.refuse(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, ignored.get());
+        if (call.failsPrecondition(startProblem(name, settings))) {
             return;
         }
         // A group created without settings gets timestamp 0, so that it does not override its settings in another
@@ -213,7 +202,7 @@ record GroupSettingCommands(AdminParts parts, InstantSource clock) {
                 .setAckTimeoutMillis(state.progress().ackTimeout(name, false).toMillis())
                 .setFifoAckTimeoutMillis(state.progress().ackTimeout(name, true).toMillis())
                 .setIfAllFail(said(own.waitsIfAllFail() && state.features().isOn(Feature.GROUPS_WAIT)))
-                .setStartsAtEnd(own.start().filter(Start.LATEST::equals).isPresent());
+                .setStartsAtEnd(own.startsAtTheEnd());
         info.setKeepFiltersMillis(
                 own.keepFilters().orElse(GroupSettings.KEEP_FILTERS_DEFAULT).toMillis());
         own.delaysInForce().forEach(delay -> info.addDelaysMillis(delay.toMillis()));

@@ -239,13 +239,11 @@ final class MessageCommands {
                 .forEach(fate -> response.addFates(told(fate)));
     }
 
-    @FunctionalInterface
-    private interface Question {
-        AdminStatus answer();
-    }
-
     private <T> void answer(
-            StreamObserver<T> answers, Consumer<AdminStatus> status, Supplier<T> response, Question question) {
+            StreamObserver<T> answers,
+            Consumer<AdminStatus> status,
+            Supplier<T> response,
+            Supplier<AdminStatus> question) {
         Room room = Operator.current().isUser() ? forUsers : forSecret;
         if (!room.enter()) {
             answers.onError(notNow("this replica is busy with other searches: try again in a moment"));
@@ -271,15 +269,13 @@ final class MessageCommands {
         return Status.RESOURCE_EXHAUSTED.withDescription(why).asRuntimeException();
     }
 
-    private static AdminStatus asked(Question question) {
+    private static AdminStatus asked(Supplier<AdminStatus> question) {
         try {
-            return question.answer();
-        } catch (NotCommittedException | StatusRuntimeException e) {
+            return question.get();
+        } catch (NotCommittedException | StatusRuntimeException | StoreClosedException e) {
             throw e;
         } catch (IllegalFilterException | IllegalArgumentException e) {
-            return AdminAnswers.status(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, String.valueOf(e.getMessage()));
-        } catch (StoreClosedException e) {
-            throw e;
+            return AdminAnswers.invalid(String.valueOf(e.getMessage()));
         } catch (RuntimeException e) {
             log.error("a search failed", e);
             return AdminAnswers.status(AdminCode.ADMIN_CODE_INTERNAL, "the search failed: " + e);
@@ -290,7 +286,7 @@ final class MessageCommands {
         Optional<Right> lacks = rights.toRead(message.topicId());
         FoundMessage.Builder found = FoundMessage.newBuilder()
                 .setMessage(ContentRights.shown(message.bytes(), lacks.isEmpty()))
-                .setTopic(name(message.topicId()))
+                .setTopic(topics.nameOf(message.topicId()))
                 .setQueueId(message.queueId())
                 .setStoredMillis(message.storedMillis());
         lacks.ifPresent(right -> found.setLacks(right.toString()));
@@ -334,15 +330,12 @@ final class MessageCommands {
     }
 
     private MessagePlace told(Life.Place place) {
-        MessagePlace.Builder told =
-                MessagePlace.newBuilder().setTopic(name(place.topicId())).setQueueId(place.queueId());
+        MessagePlace.Builder told = MessagePlace.newBuilder()
+                .setTopic(topics.nameOf(place.topicId()))
+                .setQueueId(place.queueId());
         if (place.offset() >= 0) {
             told.setOffset(place.offset());
         }
         return told.build();
-    }
-
-    private String name(int topicId) {
-        return topics.topic(topicId).map(TopicView::name).orElse("");
     }
 }

@@ -56,27 +56,33 @@ final class OperatorCall<A> {
         answer(AdminAnswers.of(method, status));
     }
 
-    void refuse(AdminCode code, String why) {
-        end(AdminAnswers.status(code, why));
-    }
-
     void refuseWithoutLeader() {
         end(AdminAnswers.noLeader(parts.groupName()));
     }
 
+    /** Rejects the request as an invalid argument if there is a problem, and returns whether it did. */
+    boolean isInvalid(Optional<String> problem) {
+        problem.map(AdminAnswers::invalid).ifPresent(this::end);
+        return problem.isPresent();
+    }
+
+    /** Rejects the request as a failed precondition if there is a problem, and returns whether it did. */
+    boolean failsPrecondition(Optional<String> problem) {
+        problem.map(AdminAnswers::failedPrecondition).ifPresent(this::end);
+        return problem.isPresent();
+    }
+
     /** Rejects the request and returns true if the broker group's feature level does not include the feature. */
     boolean lacks(Feature feature) {
-        Optional<String> lacks = parts.state().features().lacks(feature);
-        lacks.ifPresent(why -> refuse(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, why));
-        return lacks.isPresent();
+        return failsPrecondition(parts.state().features().lacks(feature));
     }
 
     /** Rejects the request and returns true if creating the topic or consumer group would exceed the user's quota. */
     boolean exceedsQuota(Resource resource, String name) {
-        Optional<BrokerError> overQuota =
-                parts.leading().uses().reserve(() -> new Identity(operator.user(), ""), resource, name);
-        overQuota.ifPresent(why -> refuse(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, why.text()));
-        return overQuota.isPresent();
+        return failsPrecondition(parts.leading()
+                .uses()
+                .reserve(() -> new Identity(operator.user(), ""), resource, name)
+                .map(BrokerError::text));
     }
 
     /**
@@ -146,14 +152,11 @@ final class OperatorCall<A> {
     private static AdminStatus noAnswer(ReplicaId leader, Status status) {
         return switch (status.getCode()) {
             case UNIMPLEMENTED ->
-                AdminAnswers.status(
-                        AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
-                        "the leader, replica " + leader
-                                + ", runs an older version that does not support this command: upgrade that replica, or"
-                                + " transfer leadership with 'argosy raft transfer'");
+                AdminAnswers.failedPrecondition("the leader, replica " + leader
+                        + ", runs an older version that does not support this command: upgrade that replica, or"
+                        + " transfer leadership with 'argosy raft transfer'");
             case RESOURCE_EXHAUSTED ->
-                AdminAnswers.status(
-                        AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+                AdminAnswers.failedPrecondition(
                         "the leader, replica " + leader + ", is busy with other commands: " + status.getDescription());
             default ->
                 AdminAnswers.status(
@@ -177,12 +180,12 @@ final class OperatorCall<A> {
             } else if (outcome instanceof Proposals.Outcome.NotLeader<R> notLeader) {
                 askLeader(notLeader.leader());
             } else if (outcome instanceof Proposals.Outcome.Later<R> busy) {
-                refuse(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, busy.reason() + "; try again in a moment");
+                end(AdminAnswers.failedPrecondition(busy.reason() + "; try again in a moment"));
             } else {
-                refuse(
+                end(AdminAnswers.status(
                         AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME,
                         "the leader changed while the request was in flight: check whether it took effect before"
-                                + " trying again");
+                                + " trying again"));
             }
         });
     }

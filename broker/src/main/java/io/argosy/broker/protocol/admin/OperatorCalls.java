@@ -30,7 +30,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCalls;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -91,16 +90,15 @@ final class OperatorCalls {
                 topic(Action.MANAGE, DeleteTopicRequest::getName),
                 Note.ofTopic("delete topic"),
                 topics::deleteTopic);
-        row(
+        unaudited(
                 AdminGrpc.getDescribeTopicMethod(),
                 topic(Action.DESCRIBE, DescribeTopicRequest::getName),
-                Note.none(),
                 topics::describeTopic);
-        row(AdminGrpc.getListTopicsMethod(), Needs.nothing(), Note.none(), topics::listTopics);
+        unaudited(AdminGrpc.getListTopicsMethod(), Needs.nothing(), topics::listTopics);
 
         DeletedCommands deleted = new DeletedCommands(parts, clock);
         // Runs on the leader, because a follower may not have applied a deletion that was just acknowledged.
-        row(AdminGrpc.getListDeletedMethod(), Needs.nothing(), Note.none(), atLeader(deleted::list));
+        unaudited(AdminGrpc.getListDeletedMethod(), Needs.nothing(), atLeader(deleted::list));
         row(
                 AdminGrpc.getUndeleteTopicMethod(),
                 toUndelete(Resource.TOPIC, Action.PUBLISH),
@@ -146,12 +144,11 @@ final class OperatorCalls {
                 group(Action.MANAGE, DropFilterRequest::getGroup),
                 Note.ofGroup("drop filter"),
                 atLeader(Feature.KEPT_FILTERS, groups::dropFilter));
-        row(
+        unaudited(
                 AdminGrpc.getDescribeGroupMethod(),
                 group(Action.DESCRIBE, DescribeGroupRequest::getName),
-                Note.none(),
                 groups::describeGroup);
-        row(AdminGrpc.getListGroupsMethod(), Needs.nothing(), Note.none(), groups::listGroups);
+        unaudited(AdminGrpc.getListGroupsMethod(), Needs.nothing(), groups::listGroups);
         row(
                 AdminGrpc.getSeekGroupMethod(),
                 // The response reveals the topic's start and end offsets.
@@ -160,14 +157,13 @@ final class OperatorCalls {
                         topic(Action.DESCRIBE, request.getTopic()))),
                 Note.ofGroup("seek", SeekGroupRequest::getDryRun),
                 atLeader(Feature.ATTEMPTS, new SeekCommands(parts)::seek));
-        row(
+        unaudited(
                 AdminGrpc.getListClientsMethod(),
                 groupIfNamed(ListClientsRequest::getGroup),
-                Note.none(),
                 atLeader(new ClientCommands(parts.leading().clients())::list));
 
         MessageCommands messages = new MessageCommands(parts.state().topics(), parts.messages(), changes.noticed());
-        row(
+        unaudited(
                 AdminGrpc.getFindMessagesMethod(),
                 // A search condition also reveals message content, so it needs the subscribe permission.
                 Needs.rights(request -> !request.getMessageId().isEmpty() || MessageCommands.isInAllTopics(request)
@@ -178,23 +174,20 @@ final class OperatorCalls {
                                 request.getKey(),
                                 request.getTags(),
                                 request.getSql())),
-                Note.none(),
                 (request, call) -> messages.find(request, call.answers()));
-        row(
+        unaudited(
                 AdminGrpc.getExplainMessageMethod(),
                 groupIfNamed(ExplainMessageRequest::getGroup),
-                Note.none(),
                 (request, call) -> messages.explain(request, call.answers()));
 
         RedriveCommands letters = new RedriveCommands(parts);
-        row(
+        unaudited(
                 AdminGrpc.getListDeadLettersMethod(),
                 Needs.rights(request -> conditional(
                         group(Action.DESCRIBE, request.getGroup()),
                         group(Action.SUBSCRIBE, request.getGroup()),
                         request.getTags(),
                         request.getSql())),
-                Note.none(),
                 letters::list);
         Needs<RedriveRequest> toRedrive = Needs.rights(request -> conditional(
                 group(Action.MANAGE, request.getGroup()),
@@ -217,7 +210,7 @@ final class OperatorCalls {
                 letters::bury);
 
         TimerCommands timers = new TimerCommands(parts, clock);
-        row(
+        unaudited(
                 AdminGrpc.getListTimersMethod(),
                 Needs.rights(request -> request.getTopic().isEmpty()
                         ? List.of()
@@ -225,9 +218,8 @@ final class OperatorCalls {
                                 topic(Action.DESCRIBE, request.getTopic()),
                                 topic(Action.SUBSCRIBE, request.getTopic()),
                                 request.getKey())),
-                Note.none(),
                 timers::list);
-        row(AdminGrpc.getCountTimersMethod(), describeCluster(), Note.none(), timers::count);
+        unaudited(AdminGrpc.getCountTimersMethod(), describeCluster(), timers::count);
         row(
                 AdminGrpc.getRecallTimerMethod(),
                 Needs.rights(request -> ofHandle(request.getRecallHandle())),
@@ -235,7 +227,7 @@ final class OperatorCalls {
                 timers::recall);
 
         TransactionCommands transactions = new TransactionCommands(parts, clock);
-        row(AdminGrpc.getListTransactionsMethod(), Needs.nothing(), Note.none(), transactions::list);
+        unaudited(AdminGrpc.getListTransactionsMethod(), Needs.nothing(), transactions::list);
         row(
                 AdminGrpc.getFinishTransactionMethod(),
                 Needs.rights(request -> ofHandle(request.getTransactionId())),
@@ -243,22 +235,14 @@ final class OperatorCalls {
                 transactions::finish);
 
         ReplicaCommands replica = new ReplicaCommands(parts, features, clock);
-        row(AdminGrpc.getDescribeReplicaMethod(), describeCluster(), Note.none(), replica::describeReplica);
-        row(AdminGrpc.getScrubMethod(), Needs.clusterSecret(), Note.none(), replica::scrub);
-        row(
-                AdminGrpc.getBootstrapMethod(),
-                Needs.clusterSecret(),
-                Note.ifItCan("found broker group"),
-                replica::bootstrap);
+        unaudited(AdminGrpc.getDescribeReplicaMethod(), describeCluster(), replica::describeReplica);
+        unaudited(AdminGrpc.getScrubMethod(), Needs.clusterSecret(), replica::scrub);
+        maintenance(AdminGrpc.getBootstrapMethod(), "found broker group", replica::bootstrap);
 
         ControlCommands controls = new ControlCommands(parts.controls());
-        row(AdminGrpc.getDrainMethod(), Needs.clusterSecret(), Note.ifItCan("drain replica"), controls::drain);
-        row(
-                AdminGrpc.getSetLogLevelMethod(),
-                Needs.clusterSecret(),
-                Note.ifItCan("set log level"),
-                controls::setLogLevel);
-        row(AdminGrpc.getReloadMethod(), Needs.clusterSecret(), Note.ifItCan("reload configuration"), controls::reload);
+        maintenance(AdminGrpc.getDrainMethod(), "drain replica", controls::drain);
+        maintenance(AdminGrpc.getSetLogLevelMethod(), "set log level", controls::setLogLevel);
+        maintenance(AdminGrpc.getReloadMethod(), "reload configuration", controls::reload);
 
         GroupChanges replicas = new GroupChanges(parts, features);
         row(
@@ -266,16 +250,8 @@ final class OperatorCalls {
                 Needs.clusterSecret(),
                 Note.ifItCan("change replicas", ChangeMembershipRequest::hasJudgeRemovalId),
                 replicas::changeMembership);
-        row(
-                AdminGrpc.getTransferLeadershipMethod(),
-                Needs.clusterSecret(),
-                Note.ifItCan("transfer leadership"),
-                replicas::transferLeadership);
-        row(
-                AdminGrpc.getHoldFeaturesMethod(),
-                Needs.clusterSecret(),
-                Note.ifItCan("hold feature level"),
-                features::hold);
+        maintenance(AdminGrpc.getTransferLeadershipMethod(), "transfer leadership", replicas::transferLeadership);
+        maintenance(AdminGrpc.getHoldFeaturesMethod(), "hold feature level", features::hold);
         row(AdminGrpc.getRaiseFeaturesMethod(), Needs.clusterSecret(), Note.of("raise feature level"), features::raise);
 
         StageCommands stages = new StageCommands(parts, clock);
@@ -285,11 +261,11 @@ final class OperatorCalls {
                 Note.of("change stage of broker group"),
                 atLeader(Feature.LEAVING, stages::change));
         // Requires a superuser, because the response names all topics and consumer groups.
-        row(AdminGrpc.getDescribeLeftMethod(), Needs.superuser(), Note.none(), atLeader(stages::describeLeft));
+        unaudited(AdminGrpc.getDescribeLeftMethod(), Needs.superuser(), atLeader(stages::describeLeft));
 
         SettingsCommands settings = new SettingsCommands(parts, clock);
         UserSecrets secrets = new UserSecrets(parts.cluster());
-        row(AdminGrpc.getDescribeSettingsMethod(), Needs.superuser(), Note.none(), settings::describe);
+        unaudited(AdminGrpc.getDescribeSettingsMethod(), Needs.superuser(), settings::describe);
         row(
                 AdminGrpc.getReplaceSettingsMethod(),
                 Needs.superuser(),
@@ -301,23 +277,18 @@ final class OperatorCalls {
                 Note.ifItCan("forget missing rights", request -> !request.getForget()),
                 settings::missing);
         // Not audited, because it only encrypts and stores nothing.
-        row(
+        unaudited(
                 AdminGrpc.getSealSecretMethod(),
                 Needs.superuser(),
-                Note.none(),
                 (request, call) -> call.answer(secrets.seal(request, Operator.current())));
         // Needs no permission, because it describes only the caller.
-        row(AdminGrpc.getDescribeCallerMethod(), Needs.nothing(), Note.none(), settings::describeCaller);
+        unaudited(AdminGrpc.getDescribeCallerMethod(), Needs.nothing(), settings::describeCaller);
 
-        row(AdminGrpc.getListChangesMethod(), Needs.superuser(), Note.none(), changes::list);
+        unaudited(AdminGrpc.getListChangesMethod(), Needs.superuser(), changes::list);
         // RPCs between servers.
-        row(
-                AdminGrpc.getListChangedSettingsMethod(),
-                Needs.clusterSecret(),
-                Note.none(),
-                new SettingsForOthers(parts)::list);
-        row(AdminGrpc.getNoteChangeMethod(), Needs.clusterSecret(), Note.none(), changes::note);
-        row(AdminGrpc.getReportStopMethod(), Needs.clusterSecret(), Note.none(), (report, call) -> {
+        unaudited(AdminGrpc.getListChangedSettingsMethod(), Needs.clusterSecret(), new SettingsForOthers(parts)::list);
+        unaudited(AdminGrpc.getNoteChangeMethod(), Needs.clusterSecret(), changes::note);
+        unaudited(AdminGrpc.getReportStopMethod(), Needs.clusterSecret(), (report, call) -> {
             parts.stops().hear(report);
             call.answer(ReportStopResponse.getDefaultInstance());
         });
@@ -330,6 +301,18 @@ final class OperatorCalls {
                 method,
                 ServerCalls.asyncUnaryCall((request, caller) ->
                         answers.accept(request, new OperatorCall<>(parts, others, method, request, caller))));
+    }
+
+    /** Adds an RPC that is not recorded in the audit log. */
+    private <Q, A> void unaudited(
+            MethodDescriptor<Q, A> method, Needs<Q> needs, BiConsumer<Q, OperatorCall<A>> answers) {
+        row(method, needs, Note.none(), answers);
+    }
+
+    /** Adds an RPC that needs the cluster secret, and that runs even if the audit log cannot record it. */
+    private <Q, A> void maintenance(
+            MethodDescriptor<Q, A> method, String action, BiConsumer<Q, OperatorCall<A>> answers) {
+        row(method, Needs.clusterSecret(), Note.ifItCan(action), answers);
     }
 
     ServerServiceDefinition service() {
@@ -422,14 +405,7 @@ final class OperatorCalls {
     }
 
     private static List<Right> conditional(Right always, Right ifAsked, String... conditions) {
-        List<Right> rights = new ArrayList<>(List.of(always));
-        for (String condition : conditions) {
-            if (!condition.isEmpty()) {
-                rights.add(ifAsked);
-                break;
-            }
-        }
-        return rights;
+        return Stream.of(conditions).allMatch(String::isEmpty) ? List.of(always) : List.of(always, ifAsked);
     }
 
     /**

@@ -16,7 +16,7 @@ import java.util.function.Function;
  * A gRPC interceptor that checks a user's permissions for an admin request. List requests need no permission: their
  * handlers ask {@link Operator} about each item and return only those that the user may describe.
  */
-final class OperatorGate implements ServerInterceptor {
+record OperatorGate(OperatorCalls calls) implements ServerInterceptor {
 
     /** The maximum size of a user's request, the same as on the admin port. */
     private static final int REQUEST_BYTES_MAX = AdminListener.REQUEST_BYTES_MAX;
@@ -48,12 +48,6 @@ final class OperatorGate implements ServerInterceptor {
         static <Q> Needs<Q> clusterSecret() {
             return new Needs<>(Caller.WITH_CLUSTER_SECRET, request -> List.of());
         }
-    }
-
-    private final OperatorCalls calls;
-
-    OperatorGate(OperatorCalls calls) {
-        this.calls = calls;
     }
 
     @Override

@@ -8,7 +8,6 @@ import io.argosy.broker.leader.deadletter.DeadLetterCalls.Refusing;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.Filter;
 import io.argosy.broker.state.filter.IllegalFilterException;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.BuryMessageRequest;
 import io.argosy.proto.v1.BuryMessageResponse;
 import io.argosy.proto.v1.DeadLetter;
@@ -38,9 +37,7 @@ record RedriveCommands(AdminParts parts) {
 
     void list(ListDeadLettersRequest request, OperatorCall<ListDeadLettersResponse> call) {
         Optional<Filter> filter = filter(request.getGroup(), request.getTags(), request.getSql(), call);
-        if (filter.isPresent()) {
-            call.lead(() -> listHere(request, filter.get(), call));
-        }
+        filter.ifPresent(valid -> call.lead(() -> listHere(request, valid, call)));
     }
 
     private void listHere(ListDeadLettersRequest request, Filter filter, OperatorCall<ListDeadLettersResponse> call) {
@@ -50,7 +47,7 @@ record RedriveCommands(AdminParts parts) {
                     if (!page.leading()) {
                         call.refuseWithoutLeader();
                     } else if (!page.problem().isEmpty()) {
-                        call.refuse(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, page.problem());
+                        call.end(AdminAnswers.failedPrecondition(page.problem()));
                     } else {
                         call.answer(ListDeadLettersResponse.newBuilder()
                                 .setStatus(AdminAnswers.OK)
@@ -97,9 +94,8 @@ record RedriveCommands(AdminParts parts) {
             return;
         }
         if (request.getLettersCount() > AT_ONCE_MAX) {
-            call.refuse(
-                    AdminCode.ADMIN_CODE_INVALID_ARGUMENT,
-                    "at most " + AT_ONCE_MAX + " dead-letter messages can be redriven in one request");
+            call.end(AdminAnswers.invalid(
+                    "at most " + AT_ONCE_MAX + " dead-letter messages can be redriven in one request"));
             return;
         }
         RedriveOptions options = new RedriveOptions(onlyThisGroup, refusing(Operator.current()));
@@ -124,7 +120,7 @@ record RedriveCommands(AdminParts parts) {
                     .setStatus(
                             redriven.problem().isEmpty()
                                     ? AdminAnswers.OK
-                                    : AdminAnswers.status(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, redriven.problem()))
+                                    : AdminAnswers.failedPrecondition(redriven.problem()))
                     .setMoved(redriven.moved())
                     .build());
         };
@@ -155,20 +151,14 @@ record RedriveCommands(AdminParts parts) {
                 problem = Optional.of(String.valueOf(e.getMessage()));
             }
         }
-        call.refuse(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, problem.get());
+        call.end(AdminAnswers.invalid(problem.get()));
         return Optional.empty();
     }
 
     void bury(BuryMessageRequest request, OperatorCall<BuryMessageResponse> call) {
-        if (call.lacks(Feature.ATTEMPTS)) {
-            return;
+        if (!call.lacks(Feature.ATTEMPTS) && !call.isInvalid(ResourceNames.groupProblem(request.getGroup()))) {
+            call.lead(() -> buryHere(request, call));
         }
-        Optional<String> problem = ResourceNames.groupProblem(request.getGroup());
-        if (problem.isPresent()) {
-            call.refuse(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, problem.get());
-            return;
-        }
-        call.lead(() -> buryHere(request, call));
     }
 
     private void buryHere(BuryMessageRequest request, OperatorCall<BuryMessageResponse> call) {
@@ -178,8 +168,7 @@ record RedriveCommands(AdminParts parts) {
                 .flatMap(topic -> parts.leading()
                         .offsetConsumers()
                         .moveProblem(request.getGroup(), topic, request.getQueueId(), request.getOffset()));
-        if (ignored.isPresent()) {
-            call.refuse(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, ignored.get());
+        if (call.failsPrecondition(ignored)) {
             return;
         }
         parts.leading()
@@ -196,8 +185,8 @@ record RedriveCommands(AdminParts parts) {
                             call.answer(done(buried));
                         }
                         case NOT_LEADING -> call.refuseWithoutLeader();
-                        case NOT_FOUND -> call.refuse(AdminCode.ADMIN_CODE_NOT_FOUND, buried.problem());
-                        case REFUSED -> call.refuse(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, buried.problem());
+                        case NOT_FOUND -> call.end(AdminAnswers.notFound(buried.problem()));
+                        case REFUSED -> call.end(AdminAnswers.failedPrecondition(buried.problem()));
                     }
                 });
     }

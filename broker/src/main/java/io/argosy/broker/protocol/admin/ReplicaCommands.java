@@ -46,22 +46,21 @@ final class ReplicaCommands {
     void bootstrap(BootstrapRequest request, OperatorCall<BootstrapResponse> call) {
         log.info("bootstrap requested group={}", parts.groupName());
         var unused = parts.node().bootstrap().whenComplete((uuid, failure) -> {
-            BootstrapResponse.Builder response = BootstrapResponse.newBuilder();
             if (failure == null) {
                 log.info("group created name={} uuid={}", parts.groupName(), uuid);
-                call.answer(response.setStatus(AdminAnswers.OK)
+                call.answer(BootstrapResponse.newBuilder()
+                        .setStatus(AdminAnswers.OK)
                         .setGroupUuid(AdminAnswers.bytes(uuid))
                         .build());
             } else {
-                call.answer(response.setStatus(bootstrapFailure(AdminAnswers.cause(failure)))
-                        .build());
+                call.end(bootstrapFailure(AdminAnswers.cause(failure)));
             }
         });
     }
 
     private AdminStatus bootstrapFailure(Throwable failure) {
         if (failure instanceof RaftNode.BootstrapException) {
-            return AdminAnswers.status(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, String.valueOf(failure.getMessage()));
+            return AdminAnswers.failedPrecondition(String.valueOf(failure.getMessage()));
         }
         log.error("bootstrap failed", failure);
         return AdminAnswers.status(AdminCode.ADMIN_CODE_INTERNAL, failure + "; see the log of this replica");
@@ -167,12 +166,9 @@ final class ReplicaCommands {
     }
 
     void scrub(ScrubRequest request, OperatorCall<ScrubResponse> call) {
-        ScrubResponse.Builder response = ScrubResponse.newBuilder();
+
         if (request.getBegin() && request.getBytesPerSecond() < 0) {
-            call.answer(response.setStatus(AdminAnswers.status(
-                            AdminCode.ADMIN_CODE_INVALID_ARGUMENT,
-                            "the scrub rate in bytes per second must be below " + Long.MAX_VALUE))
-                    .build());
+            call.end(AdminAnswers.invalid("the scrub rate in bytes per second must be below " + Long.MAX_VALUE));
             return;
         }
         // Read the status before starting: the caller waits until the number of finished scrubs exceeds this value.
@@ -181,7 +177,8 @@ final class ReplicaCommands {
             log.info("scrub requested bytesPerSecond={}", request.getBytesPerSecond());
             parts.node().scrub(request.getBytesPerSecond());
         }
-        call.answer(response.setStatus(AdminAnswers.OK)
+        call.answer(ScrubResponse.newBuilder()
+                .setStatus(AdminAnswers.OK)
                 .setReplicaId(parts.node().status().self().value())
                 .setRunning(now.running())
                 .setFinished(now.finished())

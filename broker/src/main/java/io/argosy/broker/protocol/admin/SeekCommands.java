@@ -1,17 +1,16 @@
 package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.leader.consume.Consuming.Move;
-import io.argosy.broker.state.command.GroupSettings;
 import io.argosy.broker.state.group.GroupViews.GroupView;
 import io.argosy.broker.state.group.GroupViews.QueueView;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.SeekGroupResponse;
 import io.argosy.proto.v1.SoughtQueue;
 import io.argosy.wire.name.ResourceNames;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -66,38 +65,31 @@ record SeekCommands(AdminParts parts) {
     private Optional<AdminStatus> problem(SeekGroupRequest request, Optional<TopicView> topic) {
         Optional<String> name = ResourceNames.groupProblem(request.getGroup());
         if (name.isPresent()) {
-            return Optional.of(AdminAnswers.status(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, name.get()));
+            return Optional.of(AdminAnswers.invalid(name.get()));
         }
         // A dry run is allowed while consumers are running, so that the operator can plan the reset.
         Optional<String> ignored = topic.filter(any -> !request.getDryRun())
                 .flatMap(found -> parts.leading().offsetConsumers().seekProblem(request.getGroup(), found));
         if (ignored.isPresent()) {
-            return Optional.of(AdminAnswers.status(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, ignored.get()));
+            return Optional.of(AdminAnswers.failedPrecondition(ignored.get()));
         }
         if (parts.state().progress().group(request.getGroup()).isEmpty()) {
-            return Optional.of(
-                    AdminAnswers.status(
-                            AdminCode.ADMIN_CODE_NOT_FOUND,
-                            "there is no consumer group " + request.getGroup()
-                                    + "; list the consumer groups with 'argosy group list', or create it with 'argosy group create'"));
+            return Optional.of(AdminAnswers.notFound("there is no consumer group " + request.getGroup()
+                    + "; list the consumer groups with 'argosy group list', or create it with 'argosy group create'"));
         }
         if (topic.isEmpty()) {
-            return Optional.of(AdminAnswers.status(
-                    AdminCode.ADMIN_CODE_NOT_FOUND,
-                    "there is no topic " + request.getTopic() + "; run 'argosy topic list' to list the topics"));
+            return Optional.of(TopicCommands.noSuchTopic(request.getTopic()));
         }
         int queues = topic.get().queueCount();
         return request.hasQueueId() && (request.getQueueId() < 0 || request.getQueueId() >= queues)
-                ? Optional.of(AdminAnswers.status(
-                        AdminCode.ADMIN_CODE_INVALID_ARGUMENT,
+                ? Optional.of(AdminAnswers.invalid(
                         "there is no such queue: topic " + request.getTopic() + " has queues 0 to " + (queues - 1)))
                 : Optional.empty();
     }
 
     private Map<Integer, QueueView> progress(String group, TopicView topic) {
         Map<Integer, QueueView> queues = new HashMap<>();
-        parts.state().progress().group(group).map(GroupView::queues).stream()
-                .flatMap(all -> all.stream())
+        parts.state().progress().group(group).map(GroupView::queues).orElse(List.of()).stream()
                 .filter(queue -> queue.topicId() == topic.topicId())
                 .forEach(queue -> queues.put(queue.queueId(), queue));
         return queues;
@@ -118,11 +110,7 @@ record SeekCommands(AdminParts parts) {
         }
         // A group that never read the topic and starts at the latest offset has no unread messages.
         boolean atEnd = progress.isEmpty()
-                && parts.state()
-                        .progress()
-                        .settings(request.getGroup())
-                        .start()
-                        .equals(Optional.of(GroupSettings.Start.LATEST));
+                && parts.state().progress().settings(request.getGroup()).startsAtTheEnd();
         long unread = atEnd ? 0 : progress.map(QueueView::lag).orElse(max - min);
         return SoughtQueue.newBuilder()
                 .setQueueId(queueId)

@@ -6,7 +6,6 @@ import io.argosy.broker.leader.access.SettingsTables;
 import io.argosy.broker.state.command.ReplaceSettings;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.settings.SharedSettings;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.DescribeCallerRequest;
 import io.argosy.proto.v1.DescribeCallerResponse;
@@ -56,22 +55,18 @@ record SettingsCommands(AdminParts parts, InstantSource clock) {
             return;
         }
         if (!SettingsTables.isWhole(request.getTable().getStamp())) {
-            call.refuse(
-                    AdminCode.ADMIN_CODE_INVALID_ARGUMENT,
-                    "the cluster settings in the request are invalid: they have no cluster ID or no version");
+            call.end(AdminAnswers.invalid(
+                    "the cluster settings in the request are invalid: they have no cluster ID or no version"));
             return;
         }
         ClusterSettings next;
         try {
             next = ClusterSettings.parseFrom(request.getTable().getContent());
         } catch (InvalidProtocolBufferException e) {
-            call.refuse(
-                    AdminCode.ADMIN_CODE_INVALID_ARGUMENT, "the cluster settings cannot be read: " + e.getMessage());
+            call.end(AdminAnswers.invalid("the cluster settings cannot be read: " + e.getMessage()));
             return;
         }
-        Optional<String> problem = SettingsRules.problem(next);
-        if (problem.isPresent()) {
-            call.refuse(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, problem.get());
+        if (call.isInvalid(SettingsRules.problem(next))) {
             return;
         }
         if (SettingsRules.addsTenantLimits(current(), next) && call.lacks(Feature.TENANT_LIMITS)) {

@@ -4,7 +4,6 @@ import io.argosy.broker.leader.session.SeenClient;
 import io.argosy.broker.state.command.ConfigureBrokerGroup;
 import io.argosy.broker.state.command.Stage;
 import io.argosy.broker.state.topic.GroupStage;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.ChangeStageRequest;
 import io.argosy.proto.v1.ChangeStageResponse;
@@ -65,9 +64,8 @@ final class StageCommands {
             case BROKER_GROUP_STAGE_LEAVING -> propose(Stage.LEAVING, 0, call);
             case BROKER_GROUP_STAGE_GONE -> remove(call);
             case BROKER_GROUP_STAGE_UNSPECIFIED, UNRECOGNIZED ->
-                call.refuse(
-                        AdminCode.ADMIN_CODE_INVALID_ARGUMENT,
-                        "the request does not specify whether to drain, undrain or remove the broker group");
+                call.end(AdminAnswers.invalid(
+                        "the request does not specify whether to drain, undrain or remove the broker group"));
         }
     }
 
@@ -100,7 +98,6 @@ final class StageCommands {
     }
 
     private AdminStatus refusal(String why) {
-        return AdminAnswers.status(
-                AdminCode.ADMIN_CODE_FAILED_PRECONDITION, "broker group " + parts.groupName() + " " + why);
+        return AdminAnswers.failedPrecondition("broker group " + parts.groupName() + " " + why);
     }
 }

@@ -76,17 +76,10 @@ record TimerCommands(AdminParts parts, InstantSource clock) {
                         + Instant.ofEpochMilli(next.lookedToMillis().orElseThrow()) + " are omitted");
     }
 
-    private String topicName(WaitingMessage message) {
-        return parts.state()
-                .topics()
-                .topic(message.topicId())
-                .map(TopicView::name)
-                .orElse("");
-    }
-
     private TimerInfo info(WaitingMessage message, ContentRights rights) {
-        TimerInfo.Builder info =
-                TimerInfo.newBuilder().setTopic(topicName(message)).setDueMillis(message.dueMillis());
+        TimerInfo.Builder info = TimerInfo.newBuilder()
+                .setTopic(parts.state().topics().nameOf(message.topicId()))
+                .setDueMillis(message.dueMillis());
         WaitingContent content = WaitingContent.of(message, parts.leading().bodies());
         if (rights.reads(message.topicId())) {
             info.addAllKeys(content.keys());
@@ -111,26 +104,21 @@ record TimerCommands(AdminParts parts, InstantSource clock) {
                 .setFromMillis(fromMillis)
                 .setAll(Math.max(delayed.messages(), LongStream.of(counts).sum()))
                 .setAllBytes(parts.state().waiting().totals().bytes());
-        for (long count : counts) {
-            response.addCounts(count);
-        }
+        LongStream.of(counts).forEach(response::addCounts);
         call.answer(response.build());
     }
 
     void recall(RecallTimerRequest request, OperatorCall<RecallTimerResponse> call) {
         Optional<RecallHandle> handle = RecallHandle.decode(request.getRecallHandle());
         if (handle.isEmpty()) {
-            call.refuse(
-                    AdminCode.ADMIN_CODE_INVALID_ARGUMENT,
-                    "invalid recall handle: run 'argosy timer list -o json' to list the handles");
+            call.end(
+                    AdminAnswers.invalid("invalid recall handle: run 'argosy timer list -o json' to list the handles"));
             return;
         }
         RecallHandle known = handle.get();
         if (!known.brokerGroup().equals(parts.groupName())) {
-            call.refuse(
-                    AdminCode.ADMIN_CODE_INVALID_ARGUMENT,
-                    "the message is stored in broker group " + known.brokerGroup()
-                            + ": select that broker group with --broker-group");
+            call.end(AdminAnswers.invalid("the message is stored in broker group " + known.brokerGroup()
+                    + ": select that broker group with --broker-group"));
             return;
         }
         call.change(
@@ -141,14 +129,14 @@ record TimerCommands(AdminParts parts, InstantSource clock) {
 
     private static RecallTimerResponse recalled(
             RecallHandle handle, WaitingMessages.Withdrawal withdrawal, long nowMillis) {
-        RecallTimerResponse.Builder response = RecallTimerResponse.newBuilder().setMessageId(handle.messageId());
-        return switch (withdrawal) {
-            case DONE, AGAIN -> response.setStatus(AdminAnswers.OK).build();
+        AdminStatus status = switch (withdrawal) {
+            case DONE, AGAIN -> AdminAnswers.OK;
             case GONE, OTHER_TOPIC, COMMITTED ->
-                response.setStatus(AdminAnswers.status(
-                                AdminCode.ADMIN_CODE_NOT_FOUND,
-                                "message " + handle.messageId() + ": " + handle.fate(nowMillis)))
-                        .build();
+                AdminAnswers.notFound("message " + handle.messageId() + ": " + handle.fate(nowMillis));
         };
+        return RecallTimerResponse.newBuilder()
+                .setMessageId(handle.messageId())
+                .setStatus(status)
+                .build();
     }
 }

@@ -43,7 +43,7 @@ import java.util.OptionalLong;
 import java.util.stream.IntStream;
 
 /** Handles the admin requests that create, spread, alter, delete, list and describe topics. */
-final class TopicCommands {
+record TopicCommands(AdminParts parts, InstantSource clock) {
 
     /**
      * The number of queues sampled for a topic's newest message. Each costs a store lookup, and producers use all
@@ -59,20 +59,9 @@ final class TopicCommands {
 
     private static final int SPREAD_BYTES_MAX = 1 << 20;
 
-    private static final AdminStatus TOO_MANY_QUEUES = AdminAnswers.status(
-            AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+    private static final AdminStatus TOO_MANY_QUEUES = AdminAnswers.failedPrecondition(
             "the broker group has reached its maximum number of queues: delete unused topics, or use"
                     + " another broker group");
-
-    private final AdminParts parts;
-    private final InstantSource clock;
-    private final Figures figures;
-
-    TopicCommands(AdminParts parts, InstantSource clock) {
-        this.parts = parts;
-        this.clock = clock;
-        this.figures = Figures.of(parts);
-    }
 
     void createTopic(CreateTopicRequest request, OperatorCall<CreateTopicResponse> call) {
         int queueCount = request.getQueueCount() == 0
@@ -91,8 +80,7 @@ final class TopicCommands {
         }
         Optional<String> problem =
                 ResourceNames.topicProblem(request.getName()).or(() -> TopicLimits.problem(queueCount, retention));
-        if (problem.isPresent()) {
-            call.refuse(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, problem.get());
+        if (call.isInvalid(problem)) {
             return;
         }
         boolean chosen = request.getRetentionMillis() != 0 || whenFull != WhenFull.DELETE_OLDEST;
@@ -113,8 +101,7 @@ final class TopicCommands {
         Optional<String> problem = ResourceNames.topicProblem(request.getName())
                 .or(() -> TopicLimits.problem(like.getQueueCount(), retention))
                 .or(() -> spreadProblem(request));
-        if (problem.isPresent()) {
-            call.refuse(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, problem.get());
+        if (call.isInvalid(problem)) {
             return;
         }
         TopicSettings settings = new TopicSettings(
@@ -157,21 +144,25 @@ final class TopicCommands {
     private CreateTopicResponse created(TopicOutcome outcome) {
         CreateTopicResponse.Builder response = CreateTopicResponse.newBuilder();
         if (outcome instanceof TopicOutcome.Created created) {
-            return response.setStatus(AdminAnswers.OK)
-                    .setTopic(AdminAnswers.info(created.topic(), clock.millis()))
-                    .build();
+            response.setStatus(AdminAnswers.OK).setTopic(AdminAnswers.info(created.topic(), clock.millis()));
+        } else if (outcome instanceof TopicOutcome.Exists exists) {
+            String why = "topic " + exists.topic().name() + " already exists with "
+                    + exists.topic().queueCount() + " queues; 'argosy topic describe' shows its settings";
+            response.setStatus(AdminAnswers.status(AdminCode.ADMIN_CODE_ALREADY_EXISTS, why))
+                    .setTopic(AdminAnswers.info(exists.topic(), clock.millis()));
+        } else {
+            response.setStatus(failure(outcome));
         }
-        if (outcome instanceof TopicOutcome.Exists exists) {
-            return response.setStatus(AdminAnswers.status(
-                            AdminCode.ADMIN_CODE_ALREADY_EXISTS,
-                            "topic " + exists.topic().name() + " already exists with "
-                                    + exists.topic().queueCount()
-                                    + " queues; 'argosy topic describe' shows its settings"))
-                    .setTopic(AdminAnswers.info(exists.topic(), clock.millis()))
-                    .build();
+        return response.build();
+    }
+
+    /** Returns the status for the outcome of a topic command that was not applied. */
+    private static AdminStatus failure(TopicOutcome outcome) {
+        if (outcome instanceof TopicOutcome.Missing missing) {
+            return noSuchTopic(missing.name());
         }
         if (outcome instanceof TopicOutcome.TooManyQueues) {
-            return response.setStatus(TOO_MANY_QUEUES).build();
+            return TOO_MANY_QUEUES;
         }
         throw new AssertionError(outcome);
     }
@@ -201,8 +192,7 @@ final class TopicCommands {
                         .filter(topic -> settings.queueCount().orElse(Integer.MAX_VALUE) < topic.queueCount())
                         .map(topic -> "topic " + topic.name() + " has " + topic.queueCount()
                                 + " queues, and the number of queues cannot be reduced"));
-        if (problem.isPresent()) {
-            call.refuse(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, problem.get());
+        if (call.isInvalid(problem)) {
             return;
         }
         long now = clock.millis();
@@ -241,13 +231,7 @@ final class TopicCommands {
                     .setTooOldThen(nowMillis < altered.topic().oldRetention().untilMillis() ? tooOld : 0)
                     .build();
         }
-        if (outcome instanceof TopicOutcome.Missing missing) {
-            return response.setStatus(noSuchTopic(missing.name())).build();
-        }
-        if (outcome instanceof TopicOutcome.TooManyQueues) {
-            return response.setStatus(TOO_MANY_QUEUES).build();
-        }
-        throw new AssertionError(outcome);
+        return response.setStatus(failure(outcome)).build();
     }
 
     void deleteTopic(DeleteTopicRequest request, OperatorCall<DeleteTopicResponse> call) {
@@ -260,18 +244,12 @@ final class TopicCommands {
     }
 
     private static DeleteTopicResponse deleted(TopicOutcome outcome, long untilMillis) {
-        if (outcome instanceof TopicOutcome.Deleted) {
-            return DeleteTopicResponse.newBuilder()
-                    .setStatus(AdminAnswers.OK)
-                    .setUntilMillis(untilMillis)
-                    .build();
-        }
-        if (outcome instanceof TopicOutcome.Missing missing) {
-            return DeleteTopicResponse.newBuilder()
-                    .setStatus(noSuchTopic(missing.name()))
-                    .build();
-        }
-        throw new AssertionError(outcome);
+        DeleteTopicResponse.Builder response = DeleteTopicResponse.newBuilder();
+        return outcome instanceof TopicOutcome.Deleted
+                ? response.setStatus(AdminAnswers.OK)
+                        .setUntilMillis(untilMillis)
+                        .build()
+                : response.setStatus(failure(outcome)).build();
     }
 
     void listTopics(ListTopicsRequest request, OperatorCall<ListTopicsResponse> call) {
@@ -292,7 +270,7 @@ final class TopicCommands {
             return;
         }
         call.leadOr(settings, () -> {
-            page.stream().map(figures::ofTopic).forEach(response::addFigures);
+            page.stream().map(new Figures(parts)::ofTopic).forEach(response::addFigures);
             call.answer(response.build());
         });
     }
@@ -348,8 +326,6 @@ final class TopicCommands {
     }
 
     static AdminStatus noSuchTopic(String name) {
-        return AdminAnswers.status(
-                AdminCode.ADMIN_CODE_NOT_FOUND,
-                "there is no topic " + name + "; run 'argosy topic list' to list the topics");
+        return AdminAnswers.notFound("there is no topic " + name + "; run 'argosy topic list' to list the topics");
     }
 }

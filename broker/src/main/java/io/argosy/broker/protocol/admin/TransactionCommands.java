@@ -4,7 +4,6 @@ import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.leader.timer.OrphanChecks;
 import io.argosy.broker.state.command.Until;
 import io.argosy.broker.state.pending.WaitingMessage;
-import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.FinishTransactionRequest;
@@ -66,15 +65,11 @@ record TransactionCommands(AdminParts parts, InstantSource clock) {
                 : AdminAnswers.OK;
     }
 
-    private String topicName(WaitingMessage half) {
-        return parts.state().topics().topic(half.topicId()).map(TopicView::name).orElse("");
-    }
-
     private TransactionInfo info(WaitingMessage half, long nowMillis, boolean parked, ContentRights rights) {
         WaitingContent content = WaitingContent.of(half, parts.leading().bodies());
         long ageMillis = Math.max(0, nowMillis - half.dueMillis());
         return TransactionInfo.newBuilder()
-                .setTopic(topicName(half))
+                .setTopic(parts.state().topics().nameOf(half.topicId()))
                 .setMessageId(content.label())
                 .addAllKeys(rights.reads(half.topicId()) ? content.keys() : List.of())
                 .setAgeMillis(ageMillis)
@@ -90,12 +85,11 @@ record TransactionCommands(AdminParts parts, InstantSource clock) {
     void finish(FinishTransactionRequest request, OperatorCall<FinishTransactionResponse> call) {
         Optional<RecallHandle> id = RecallHandle.decode(request.getTransactionId());
         if (id.isEmpty() || !id.get().brokerGroup().equals(parts.groupName())) {
-            call.refuse(
-                    AdminCode.ADMIN_CODE_INVALID_ARGUMENT,
+            call.end(AdminAnswers.invalid(
                     id.isEmpty()
                             ? "invalid transaction ID: run 'argosy txn list' to list the transactions"
                             : "the transaction belongs to broker group "
-                                    + id.get().brokerGroup() + ": select that broker group with --broker-group");
+                                    + id.get().brokerGroup() + ": select that broker group with --broker-group"));
             return;
         }
         call.lead(() -> finishHere(id.get(), request, call));
@@ -112,26 +106,19 @@ record TransactionCommands(AdminParts parts, InstantSource clock) {
                                 switch (ended) {
                                     case DONE -> AdminAnswers.OK;
                                     case OPPOSITE ->
-                                        AdminAnswers.status(
-                                                AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
-                                                "the transaction was "
-                                                        + (request.getCommit() ? "rolled back" : "committed")
-                                                        + " already");
+                                        AdminAnswers.failedPrecondition("the transaction was "
+                                                + (request.getCommit() ? "rolled back" : "committed")
+                                                + " already");
                                     case UNKNOWN_TRANSACTION ->
-                                        AdminAnswers.status(
-                                                AdminCode.ADMIN_CODE_NOT_FOUND,
+                                        AdminAnswers.notFound(
                                                 "the transaction is not open: it ended so long ago that the broker no longer knows its outcome");
                                     case ELSEWHERE ->
-                                        AdminAnswers.status(
-                                                AdminCode.ADMIN_CODE_INVALID_ARGUMENT,
-                                                "the transaction belongs to another broker group");
+                                        AdminAnswers.invalid("the transaction belongs to another broker group");
                                     case BUSY ->
-                                        AdminAnswers.status(
-                                                AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+                                        AdminAnswers.failedPrecondition(
                                                 "the log is not accepting writes at the moment: try again");
                                     case UNREADABLE ->
-                                        AdminAnswers.status(
-                                                AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+                                        AdminAnswers.failedPrecondition(
                                                 "the leader cannot read the transaction's message at the moment: try again");
                                     case NOT_LEADER -> AdminAnswers.noLeader(parts.groupName());
                                     case OUTCOME_UNKNOWN ->

@@ -1,6 +1,5 @@
 package io.argosy.broker.protocol.admin;
 
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.SealSecretRequest;
@@ -16,14 +15,12 @@ import java.util.Optional;
  */
 final class UserSecrets {
 
-    private static final AdminStatus READABLE = AdminAnswers.status(
-            AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+    private static final AdminStatus READABLE = AdminAnswers.failedPrecondition(
             "a secret can be sent to another machine only over TLS. This secret was sent in plaintext"
                     + " and may have been intercepted, so choose a different secret. Then add --tls, or"
                     + " --tls-insecure if the broker uses a self-signed certificate");
 
-    private static final AdminStatus LOCKED = AdminAnswers.status(
-            AdminCode.ADMIN_CODE_FAILED_PRECONDITION,
+    private static final AdminStatus LOCKED = AdminAnswers.failedPrecondition(
             "the servers cannot read the users' secrets, because the cluster secret was changed"
                     + " without 'argosy cluster rekey'. Run 'argosy cluster rekey --old-secret-file FILE'");
 

@@ -12,6 +12,11 @@ public interface Topics {
 
     Optional<TopicView> topic(int topicId);
 
+    /** Returns the name of the topic with this ID, or an empty string if the topic is unknown or deleted. */
+    default String nameOf(int topicId) {
+        return topic(topicId).map(TopicView::name).orElse("");
+    }
+
     /** Looks up a topic by id, including soft-deleted topics. */
     default Optional<TopicView> stored(int topicId) {
         return topic(topicId);
