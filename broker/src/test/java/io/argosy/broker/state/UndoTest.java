@@ -605,6 +605,6 @@ final class UndoTest {
         assertThat(ResolveDeletion.decode(topicBack.encode())).isEqualTo(topicBack);
         assertThat(ResolveDeletion.decode(groupBack.encode())).isEqualTo(groupBack);
         assertThat(Command.versionOf(new DeleteTopic(3, "t").encode())).isOne();
-        assertThat(Command.versionOf(new DeleteGroup(3, "g", 7).encode())).isOne();
+        assertThat(Command.versionOf(new DeleteGroup(3, "g", 7, 0).encode())).isOne();
     }
 }

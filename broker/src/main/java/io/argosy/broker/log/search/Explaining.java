@@ -29,32 +29,12 @@ import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 
 /** Builds the history of one message: its events in the log, and its current state in each consumer group. */
-public final class Explaining {
-
-    private final MessageSearch messages;
-    private final AppliedProgress progress;
-    private final BiFunction<String, String, Set<Filter>> wanted;
-    private final BiPredicate<String, Integer> isLastAttempt;
-    private final InstantSource clock;
-
-    /**
-     * Creates the explainer.
-     *
-     * @param wanted returns the filters of live consumers by group and topic, or an empty set if they are unknown
-     * @param isLastAttempt tests whether an attempt number is the group's last delivery attempt
-     */
-    public Explaining(
-            MessageSearch messages,
-            AppliedProgress progress,
-            BiFunction<String, String, Set<Filter>> wanted,
-            BiPredicate<String, Integer> isLastAttempt,
-            InstantSource clock) {
-        this.messages = messages;
-        this.progress = progress;
-        this.wanted = wanted;
-        this.isLastAttempt = isLastAttempt;
-        this.clock = clock;
-    }
+public record Explaining(
+        MessageSearch messages,
+        AppliedProgress progress,
+        BiFunction<String, String, Set<Filter>> wanted,
+        BiPredicate<String, Integer> isLastAttempt,
+        InstantSource clock) {
 
     /**
      * Returns the history of the message with the given ID.

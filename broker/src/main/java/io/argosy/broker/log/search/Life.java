@@ -85,40 +85,18 @@ public record Life(Optional<ByteBuffer> message, List<Event> events, List<Fate> 
             OptionalLong committedMillis) {
 
         Event committedBy(OptionalLong time) {
-            return new Event(
-                    what,
-                    millis,
-                    logIndex,
-                    term,
-                    place,
-                    to,
-                    group,
-                    client,
-                    attempt,
-                    untilMillis,
-                    reason,
-                    failure,
-                    last,
-                    time);
+            return with(untilMillis, last, time);
         }
 
         /** Returns a copy of this {@code RETURNED} event that is marked as the last attempt. */
         Event asLast() {
+            return with(0, true, committedMillis);
+        }
+
+        private Event with(long until, boolean isLast, OptionalLong time) {
             return new Event(
-                    what,
-                    millis,
-                    logIndex,
-                    term,
-                    place,
-                    to,
-                    group,
-                    client,
-                    attempt,
-                    0,
-                    reason,
-                    failure,
-                    true,
-                    committedMillis);
+                    what, millis, logIndex, term, place, to, group, client, attempt, until, reason, failure, isLast,
+                    time);
         }
     }
 

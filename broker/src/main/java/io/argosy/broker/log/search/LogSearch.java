@@ -55,17 +55,12 @@ final class LogSearch {
         return over.getAsBoolean();
     }
 
-    /** Tests from a range's Bloom filter whether the range may contain a match. */
-    interface Sieve {
-        boolean mayBeIn(PartFiles.Data part);
-    }
-
     /**
      * Visits the entries in [from, to] in order, skipping the ranges that {@code sieve} excludes.
      *
      * @return the index at which to resume if the budget ran out; empty if the scan finished or the visitor stopped it
      */
-    Optional<Long> entries(long from, long to, Sieve sieve, Predicate<Entry> visitor) {
+    Optional<Long> entries(long from, long to, Predicate<PartFiles.Data> sieve, Predicate<Entry> visitor) {
         long at = from;
         while (at <= to) {
             Span span = after(at, to);
@@ -196,13 +191,7 @@ final class LogSearch {
         return new Span(part == null ? begin : Math.max(begin, part.getValue().to() + 1), at, Optional.empty());
     }
 
-    private boolean mayHave(Span span, Sieve sieve) {
-        if (span.part.isPresent()) {
-            Optional<PartFiles.Data> data = index.files().data(span.part.get());
-            if (data.isPresent()) {
-                return sieve.mayBeIn(data.get());
-            }
-        }
-        return true;
+    private boolean mayHave(Span span, Predicate<PartFiles.Data> sieve) {
+        return span.part.flatMap(index.files()::data).map(sieve::test).orElse(true);
     }
 }

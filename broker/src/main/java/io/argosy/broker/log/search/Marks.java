@@ -125,7 +125,7 @@ final class Marks {
             if (id != SystemFields.ABSENT) {
                 marks.accept(BytesHash.hash(bytes, (int) (id >> 32), (int) id, ID));
             }
-            SystemFields.texts(bytes, position, length, SystemFields.KEYS, (in, at, size) -> {
+            SystemFields.texts(bytes, position, length, (in, at, size) -> {
                 marks.accept(ofKey(in, at, size));
                 return true;
             });
@@ -140,15 +140,10 @@ final class Marks {
         }
         CompactCursor cursor = batch.cursor();
         while (cursor.next()) {
-            SystemFields.textsOf(
-                    batch.bytes(),
-                    cursor.systemPosition(),
-                    cursor.systemLength(),
-                    SystemFields.KEYS,
-                    (in, at, size) -> {
-                        marks.accept(ofKey(in, at, size));
-                        return true;
-                    });
+            SystemFields.textsOf(batch.bytes(), cursor.systemPosition(), cursor.systemLength(), (in, at, size) -> {
+                marks.accept(ofKey(in, at, size));
+                return true;
+            });
         }
     }
 

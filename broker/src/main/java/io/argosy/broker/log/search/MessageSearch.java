@@ -1,6 +1,7 @@
 package io.argosy.broker.log.search;
 
 import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.Until;
 import io.argosy.broker.state.pending.WaitingMessage;
 import io.argosy.broker.state.pending.WaitingMessages;
@@ -8,6 +9,7 @@ import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.broker.state.topic.Topics;
+import io.argosy.raft.EntryType;
 import io.argosy.raft.RaftNode;
 import io.argosy.wire.batch.MessageIds;
 import io.grpc.Context;
@@ -292,9 +294,11 @@ public final class MessageSearch {
             long middle = low + (high - low) / 2;
             long[] time = {Long.MAX_VALUE};
             scan.visit(middle, high - 1, entry -> {
-                OptionalLong found = Times.of(entry);
-                found.ifPresent(at -> time[0] = at);
-                return found.isEmpty();
+                if (entry.type() != EntryType.COMMAND) {
+                    return true;
+                }
+                time[0] = Command.timestampMillisOf(entry.payload());
+                return false;
             });
             if (time[0] >= millis) {
                 high = middle;

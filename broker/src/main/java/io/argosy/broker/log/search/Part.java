@@ -20,13 +20,4 @@ record Part(long from, long to, long firstMillis, long lastMillis, long logBytes
      * @param keysByTopic whether the filter has the first format, in which a key's hash depends on the topic
      */
     record Place(long file, long position, int filterBytes, int momentsBytes, int crc, boolean keysByTopic) {}
-
-    /**
-     * Returns whether the range may contain a command from the given period, allowing for clock skew between leaders.
-     */
-    boolean mayHave(long fromMillis, long toMillis) {
-        return firstMillis == 0 || (lastMillis >= fromMillis - SLACK_MILLIS && firstMillis <= toMillis + SLACK_MILLIS);
-    }
-
-    private static final long SLACK_MILLIS = 60_000;
 }

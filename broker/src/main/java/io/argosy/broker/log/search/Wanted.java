@@ -68,7 +68,7 @@ interface Wanted {
             public boolean is(ByteBuffer bytes, int position, int length, int topicId) {
                 boolean[] found = {false};
                 if (topicIds.contains(topicId)) {
-                    SystemFields.texts(bytes, position, length, SystemFields.KEYS, (in, at, size) -> {
+                    SystemFields.texts(bytes, position, length, (in, at, size) -> {
                         found[0] = equal(in, at, size, text);
                         return !found[0];
                     });
@@ -85,11 +85,7 @@ interface Wanted {
                 while (cursor.next()) {
                     int ordinal = cursor.ordinal();
                     SystemFields.textsOf(
-                            batch.bytes(),
-                            cursor.systemPosition(),
-                            cursor.systemLength(),
-                            SystemFields.KEYS,
-                            (in, at, size) -> {
+                            batch.bytes(), cursor.systemPosition(), cursor.systemLength(), (in, at, size) -> {
                                 boolean found = equal(in, at, size, text);
                                 if (found) {
                                     ordinals.accept(ordinal);

@@ -3,6 +3,7 @@ package io.argosy.broker.state.audit;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.NoteChange;
 import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.PendingWrites;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.raft.Entry;
@@ -48,14 +49,7 @@ public final class ChangeLog implements CommandApplier {
      */
     public record Change(long number, long millis, ByteBuffer note, Optional<ByteBuffer> outcome) {}
 
-    /**
-     * A pending write of one audit row.
-     *
-     * @param value empty to delete the row
-     */
-    private record Row(long number, byte part, Optional<byte[]> value) {}
-
-    private final List<Row> rows = new ArrayList<>();
+    private final PendingWrites rows = new PendingWrites(Family.META);
     /** The audit event numbers in each bucket, oldest first. */
     private final Map<String, Deque<Long>> rooms = new HashMap<>();
 
@@ -68,15 +62,12 @@ public final class ChangeLog implements CommandApplier {
     /** Loads the persisted state from the store. */
     public ChangeLog(StateStore store) {
         this.store = store;
-        load(store);
+        reload(store);
     }
 
     @Override
     public void reload(StateStore from) {
-        load(from);
-    }
 
-    private void load(StateStore from) {
         rows.clear();
         rooms.clear();
         inRooms.clear();
@@ -147,24 +138,19 @@ public final class ChangeLog implements CommandApplier {
                 .put(room)
                 .put(content.duplicate())
                 .array();
-        rows.add(new Row(number, part, Optional.of(value)));
+        rows.put(key(number, part), value);
     }
 
     private void forget(long number, byte note, byte outcome) {
         if (number > 0) {
-            rows.add(new Row(number, note, Optional.empty()));
-            rows.add(new Row(number, outcome, Optional.empty()));
+            rows.delete(key(number, note));
+            rows.delete(key(number, outcome));
         }
     }
 
     @Override
     public void index(StateStore.Batch batch) {
-        for (Row row : rows) {
-            byte[] key = key(row.number, row.part);
-            row.value.ifPresentOrElse(
-                    value -> batch.put(Family.META, key, value), () -> batch.delete(Family.META, key));
-        }
-        rows.clear();
+        rows.drainTo(batch);
     }
 
     /** Returns the newest audit events first, without filtering by content. */

@@ -25,9 +25,11 @@ public record ConfigureGroup(long timestampMillis, String name, GroupSettings se
     public ByteBuffer encode() {
         byte[] nameBytes = Texts.encode(name);
         byte[] attributes = settings.encode();
-        ByteBuffer payload = Fixed.begin(this, Fixed.version(copy), 2 + nameBytes.length + 1 + attributes.length);
-        Texts.put(payload, nameBytes);
-        return payload.put((byte) settings.count()).put(attributes).flip();
+        return Fixed.begin(this, Fixed.version(copy), nameBytes.length + 1 + attributes.length)
+                .put(nameBytes)
+                .put((byte) settings.count())
+                .put(attributes)
+                .flip();
     }
 
     /** @throws IllegalArgumentException if the bytes are not a CONFIGURE_GROUP command of a known version */

@@ -25,10 +25,8 @@ public record ConfigureTopic(long timestampMillis, String name, TopicSettings se
     public ByteBuffer encode() {
         byte[] nameBytes = Texts.encode(name);
         byte[] attributes = settings.encode();
-        ByteBuffer payload = Fixed.begin(this, Fixed.version(copy), 1 + 2 + nameBytes.length + attributes.length);
-        payload.put(SUBJECT);
-        Texts.put(payload, nameBytes);
-        return payload.put(attributes).flip();
+        ByteBuffer payload = Fixed.begin(this, Fixed.version(copy), 1 + nameBytes.length + attributes.length);
+        return payload.put(SUBJECT).put(nameBytes).put(attributes).flip();
     }
 
     /** @throws IllegalArgumentException if the bytes are not a CONFIGURE command of a topic and of a known version */

@@ -36,10 +36,6 @@ public record CreateTopic(
         this(timestampMillis, name, queueCount, retention, WhenFull.DELETE_OLDEST, TopicType.NORMAL);
     }
 
-    public CreateTopic(long timestampMillis, String name, int queueCount, Duration retention, WhenFull whenFull) {
-        this(timestampMillis, name, queueCount, retention, whenFull, TopicType.NORMAL);
-    }
-
     public CreateTopic(
             long timestampMillis, String name, int queueCount, Duration retention, WhenFull whenFull, TopicType type) {
         this(timestampMillis, name, queueCount, retention, whenFull, type, 0);
@@ -66,10 +62,9 @@ public record CreateTopic(
         boolean plain = whenFull == WhenFull.DELETE_OLDEST && type == TopicType.NORMAL && changedMillis == 0;
         byte[] settings = plain ? new byte[0] : settings().encode();
         ByteBuffer payload =
-                Fixed.begin(this, plain ? VERSION : VERSION_SETTINGS, 4 + 8 + 2 + nameBytes.length + settings.length);
+                Fixed.begin(this, plain ? VERSION : VERSION_SETTINGS, 4 + 8 + nameBytes.length + settings.length);
         payload.putInt(queueCount).putLong(retention.toMillis());
-        Texts.put(payload, nameBytes);
-        return payload.put(settings).flip();
+        return payload.put(nameBytes).put(settings).flip();
     }
 
     private TopicSettings settings() {

@@ -27,10 +27,9 @@ public record DeleteTopic(long timestampMillis, String name, long untilMillis) i
     public ByteBuffer encode() {
         byte[] nameBytes = Texts.encode(name);
         ByteBuffer payload = untilMillis == 0
-                ? Fixed.begin(this, VERSION_FOR_GOOD, 2 + nameBytes.length)
-                : Fixed.begin(this, VERSION_FOR_A_DAY, 8 + 2 + nameBytes.length).putLong(untilMillis);
-        Texts.put(payload, nameBytes);
-        return payload.flip();
+                ? Fixed.begin(this, VERSION_FOR_GOOD, nameBytes.length)
+                : Fixed.begin(this, VERSION_FOR_A_DAY, 8 + nameBytes.length).putLong(untilMillis);
+        return payload.put(nameBytes).flip();
     }
 
     /** @throws IllegalArgumentException if the bytes are not a DELETE_TOPIC command of a known version */

@@ -92,12 +92,7 @@ public record GroupSettings(
         }
 
         private static IfAllFail ofCode(byte code) {
-            for (IfAllFail value : values()) {
-                if (value.code == code) {
-                    return value;
-                }
-            }
-            throw new IllegalArgumentException("unknown consumer group action for when all messages fail: " + code);
+            return Codes.find(values(), each -> each.code, code, "consumer group action for when all messages fail");
         }
     }
 
@@ -113,12 +108,7 @@ public record GroupSettings(
         }
 
         private static Start ofCode(byte code) {
-            for (Start value : values()) {
-                if (value.code == code) {
-                    return value;
-                }
-            }
-            throw new IllegalArgumentException("unknown starting position of a consumer group: " + code);
+            return Codes.find(values(), each -> each.code, code, "starting position of a consumer group");
         }
     }
 
@@ -244,9 +234,7 @@ public record GroupSettings(
         }
         ifAllFail.ifPresent(what -> bytes.put(IF_ALL_FAIL).putShort((short) 1).put(what.code));
         ackTimeout.ifPresent(time -> bytes.put(ACK_TIMEOUT).putShort((short) 8).putLong(time.toMillis()));
-        byte[] result = new byte[bytes.position()];
-        bytes.flip().get(result);
-        return result;
+        return Arrays.copyOf(bytes.array(), bytes.position());
     }
 
     /**
@@ -255,59 +243,36 @@ public record GroupSettings(
      * @throws IllegalArgumentException if the attribute is unknown
      */
     public GroupSettings with(byte id, ByteBuffer source, int length) {
-        int end = source.position() + length;
-        GroupSettings result;
         if (id == ATTEMPTS && length == 4) {
-            result = new GroupSettings(
-                    Optional.of(source.getInt()),
-                    delays,
-                    start,
-                    pause,
-                    keepFilters,
-                    ifAllFail,
-                    ackTimeout,
-                    changedMillis);
+            return with(Optional.of(source.getInt()), delays, start, pause);
         } else if (id == DELAYS && length % 8 == 0) {
             List<Duration> list = new ArrayList<>();
-            while (source.position() < end) {
+            for (int left = length / 8; left > 0; left--) {
                 list.add(Duration.ofMillis(source.getLong()));
             }
-            result = new GroupSettings(
-                    attempts, Optional.of(list), start, pause, keepFilters, ifAllFail, ackTimeout, changedMillis);
+            return with(attempts, Optional.of(list), start, pause);
         } else if (id == START && length == 1) {
-            result = new GroupSettings(
-                    attempts,
-                    delays,
-                    Optional.of(Start.ofCode(source.get())),
-                    pause,
-                    keepFilters,
-                    ifAllFail,
-                    ackTimeout,
-                    changedMillis);
+            return with(attempts, delays, Optional.of(Start.ofCode(source.get())), pause);
         } else if (id == PAUSE && length >= 8) {
             long untilMillis = source.getLong();
             byte[] reason = new byte[length - 8];
             source.get(reason);
-            result = new GroupSettings(
-                    attempts,
-                    delays,
-                    start,
-                    Optional.of(new Pause(untilMillis, new String(reason, StandardCharsets.UTF_8))),
-                    keepFilters,
-                    ifAllFail,
-                    ackTimeout,
-                    changedMillis);
+            Pause decoded = new Pause(untilMillis, new String(reason, StandardCharsets.UTF_8));
+            return with(attempts, delays, start, Optional.of(decoded));
         } else if (id == KEEP_FILTERS && length == 8) {
-            result = keepingFilters(Optional.of(Duration.ofMillis(source.getLong())));
+            return keepingFilters(Optional.of(Duration.ofMillis(source.getLong())));
         } else if (id == CHANGED && length == 8) {
-            result = changedAt(source.getLong());
+            return changedAt(source.getLong());
         } else if (id == IF_ALL_FAIL && length == 1) {
-            result = ifAllFail(Optional.of(IfAllFail.ofCode(source.get())));
+            return ifAllFail(Optional.of(IfAllFail.ofCode(source.get())));
         } else if (id == ACK_TIMEOUT && length == 8) {
-            result = ackTimeout(Optional.of(Duration.ofMillis(source.getLong())));
-        } else {
-            throw new IllegalArgumentException("unknown setting " + id + " of a consumer group, " + length + " bytes");
+            return ackTimeout(Optional.of(Duration.ofMillis(source.getLong())));
         }
-        return result;
+        throw new IllegalArgumentException("unknown setting " + id + " of a consumer group, " + length + " bytes");
+    }
+
+    private GroupSettings with(
+            Optional<Integer> attempts, Optional<List<Duration>> delays, Optional<Start> start, Optional<Pause> pause) {
+        return new GroupSettings(attempts, delays, start, pause, keepFilters, ifAllFail, ackTimeout, changedMillis);
     }
 }

@@ -42,11 +42,11 @@ public record Hold(long timestampMillis, List<Until> untils, PublishBatch messag
         ByteBuffer payload = Fixed.begin(
                 this,
                 user.isEmpty() ? VERSION : VERSION_WITH_USER,
-                2 + 8 * untils.size() + 2 + by.length + batch.remaining());
+                2 + 8 * untils.size() + by.length + batch.remaining());
         payload.putShort((short) untils.size());
         untils.forEach(until -> payload.putLong(until.code()));
         if (!user.isEmpty()) {
-            Texts.put(payload, by);
+            payload.put(by);
         }
         return payload.put(batch).flip();
     }

@@ -32,10 +32,8 @@ public record HoldCompact(long timestampMillis, String user, String topic, Compa
     public ByteBuffer encode() {
         byte[] by = Texts.encode(user);
         byte[] to = Texts.encode(topic);
-        ByteBuffer payload = Fixed.begin(this, 2 + by.length + 2 + to.length + batch.sizeBytes());
-        Texts.put(payload, by);
-        Texts.put(payload, to);
-        return payload.put(batch.bytes()).flip();
+        ByteBuffer payload = Fixed.begin(this, by.length + to.length + batch.sizeBytes());
+        return payload.put(by).put(to).put(batch.bytes()).flip();
     }
 
     /** @throws IllegalArgumentException if the bytes are not a HOLD_COMPACT command of a known version */

@@ -27,9 +27,8 @@ public record KeepFilters(long timestampMillis, String group, int topicId, List<
     public ByteBuffer encode() {
         byte[] name = Texts.encode(group);
         byte[] list = encode(filters);
-        ByteBuffer payload = Fixed.begin(this, 2 + name.length + 4 + list.length);
-        Texts.put(payload, name);
-        return payload.putInt(topicId).put(list).flip();
+        ByteBuffer payload = Fixed.begin(this, name.length + 4 + list.length);
+        return payload.put(name).putInt(topicId).put(list).flip();
     }
 
     /** Encodes a list of filters in the format that commands and the state store share. */
@@ -38,12 +37,12 @@ public record KeepFilters(long timestampMillis, String group, int topicId, List<
                 .map(filter -> Texts.encode(filter.expression()))
                 .toList();
         int bytes = expressions.stream()
-                .mapToInt(expression -> 11 + expression.length)
+                .mapToInt(expression -> 9 + expression.length)
                 .sum();
         ByteBuffer list = ByteBuffer.allocate(2 + bytes).putShort((short) filters.size());
         for (int i = 0; i < filters.size(); i++) {
             list.putLong(filters.get(i).usedMillis()).put((byte) (filters.get(i).sql() ? 1 : 0));
-            Texts.put(list, expressions.get(i));
+            list.put(expressions.get(i));
         }
         return list.array();
     }

@@ -42,13 +42,12 @@ public record NoteChange(long timestampMillis, long about, String room, int kept
     @Override
     public ByteBuffer encode() {
         byte[] name = Texts.encode(room);
-        int roomBytes = room.isEmpty() ? 0 : 2 + name.length + 4;
+        int roomBytes = room.isEmpty() ? 0 : name.length + 4;
         ByteBuffer payload = Fixed.begin(
                 this, room.isEmpty() ? VERSION : VERSION_WITH_ROOM, 8 + roomBytes + 4 + content.remaining());
         payload.putLong(about);
         if (!room.isEmpty()) {
-            Texts.put(payload, name);
-            payload.putInt(kept);
+            payload.put(name).putInt(kept);
         }
         return payload.putInt(content.remaining()).put(content.duplicate()).flip();
     }

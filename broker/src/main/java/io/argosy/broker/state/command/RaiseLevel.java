@@ -15,8 +15,7 @@ public record RaiseLevel(long timestampMillis, int level) implements Command {
 
     @Override
     public ByteBuffer encode() {
-        ByteBuffer payload = Fixed.begin(this, 4);
-        return payload.putInt(level).flip();
+        return Fixed.begin(this, 4).putInt(level).flip();
     }
 
     /** @throws IllegalArgumentException if the bytes are not a RAISE_LEVEL command of a known version */

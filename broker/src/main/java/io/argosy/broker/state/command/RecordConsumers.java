@@ -34,12 +34,12 @@ public record RecordConsumers(long timestampMillis, List<Change> changes) implem
     @Override
     public ByteBuffer encode() {
         int changesBytes = changes.stream()
-                .mapToInt(change -> 2 + Texts.encode(change.owner).length + 16 + 8)
+                .mapToInt(change -> Texts.encode(change.owner).length + 16 + 8)
                 .sum();
         ByteBuffer payload = Fixed.begin(this, 2 + changesBytes).putShort((short) changes.size());
         for (Change change : changes) {
-            Texts.put(payload, Texts.encode(change.owner));
-            payload.putLong(change.digest.getMostSignificantBits())
+            payload.put(Texts.encode(change.owner))
+                    .putLong(change.digest.getMostSignificantBits())
                     .putLong(change.digest.getLeastSignificantBits())
                     .putLong(change.value);
         }

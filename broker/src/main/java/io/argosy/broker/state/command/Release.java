@@ -100,9 +100,9 @@ public record Release(long timestampMillis, Cause cause, PublishBatch messages) 
 
         private byte[] subject() {
             byte[] name = Texts.encode(group);
-            ByteBuffer subject = ByteBuffer.allocate(2 + name.length + 4 + 4 + 8 + 8);
-            Texts.put(subject, name);
-            return subject.putInt(topicId)
+            ByteBuffer subject = ByteBuffer.allocate(name.length + 4 + 4 + 8 + 8);
+            return subject.put(name)
+                    .putInt(topicId)
                     .putInt(queueId)
                     .putLong(offset)
                     .putLong(nonce)
@@ -127,9 +127,8 @@ public record Release(long timestampMillis, Cause cause, PublishBatch messages) 
         private byte[] subject() {
             byte[] name = Texts.encode(targetGroup);
             byte[] source = deadLetter.subject();
-            ByteBuffer subject = ByteBuffer.allocate(2 + name.length + source.length);
-            Texts.put(subject, name);
-            return subject.put(source).array();
+            ByteBuffer subject = ByteBuffer.allocate(name.length + source.length);
+            return subject.put(name).put(source).array();
         }
 
         private static RedriveToGroup of(ByteBuffer subject) {

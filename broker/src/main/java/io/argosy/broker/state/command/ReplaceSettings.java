@@ -28,12 +28,12 @@ public record ReplaceSettings(long timestampMillis, long changed, SettingsVersio
     @Override
     public ByteBuffer encode() {
         byte[] home = Texts.encode(version.home());
-        ByteBuffer payload = Fixed.begin(this, 8 + 16 + 4 + 2 + home.length + 8 + 4 + content.remaining());
+        ByteBuffer payload = Fixed.begin(this, 8 + 16 + 4 + home.length + 8 + 4 + content.remaining());
         payload.putLong(changed)
                 .putLong(version.cluster().getMostSignificantBits())
                 .putLong(version.cluster().getLeastSignificantBits())
                 .putInt(version.era());
-        Texts.put(payload, home);
+        payload.put(home);
         return payload.putLong(version.version())
                 .putInt(content.remaining())
                 .put(content.duplicate())

@@ -43,13 +43,13 @@ public record ResolveDeletion(
     @Override
     public ByteBuffer encode() {
         byte[] nameBytes = Texts.encode(name);
-        ByteBuffer payload = Fixed.begin(this, 4 + 1 + 8 + 8 + 2 + nameBytes.length)
+        return Fixed.begin(this, 4 + 1 + 8 + 8 + nameBytes.length)
                 .putInt(id)
                 .put(step.code())
                 .putLong(untilMillis)
-                .putLong(stamp);
-        Texts.put(payload, nameBytes);
-        return payload.flip();
+                .putLong(stamp)
+                .put(nameBytes)
+                .flip();
     }
 
     /**

@@ -47,22 +47,15 @@ public record SpreadTopic(long timestampMillis, String name, TopicSettings setti
     @Override
     public ByteBuffer encode() {
         ByteArrayOutputStream body = new ByteArrayOutputStream();
-        body.writeBytes(text(name));
+        body.writeBytes(Texts.encode(name));
         body.writeBytes(settings.encode());
         body.writeBytes(ByteBuffer.allocate(4).putInt(readers.size()).array());
         for (Reader reader : readers) {
-            body.writeBytes(text(reader.group));
+            body.writeBytes(Texts.encode(reader.group));
             body.write(reader.pulls ? 1 : 0);
             body.writeBytes(KeepFilters.encode(reader.filters));
         }
         return Fixed.begin(this, VERSION, body.size()).put(body.toByteArray()).flip();
-    }
-
-    private static byte[] text(String text) {
-        byte[] encoded = Texts.encode(text);
-        ByteBuffer bytes = ByteBuffer.allocate(2 + encoded.length);
-        Texts.put(bytes, encoded);
-        return bytes.array();
     }
 
     /** @throws IllegalArgumentException if the bytes are not a CREATE_TOPIC command of version 3 */

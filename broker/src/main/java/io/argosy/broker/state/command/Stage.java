@@ -22,11 +22,6 @@ public enum Stage {
     }
 
     static Stage ofCode(byte code) {
-        for (Stage stage : values()) {
-            if (stage.code == code) {
-                return stage;
-            }
-        }
-        throw new IllegalArgumentException("unknown stage of a broker group: " + code);
+        return Codes.find(values(), each -> each.code, code, "stage of a broker group");
     }
 }

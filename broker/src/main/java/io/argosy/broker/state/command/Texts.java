@@ -8,16 +8,16 @@ final class Texts {
 
     private Texts() {}
 
+    /** Returns the length prefix followed by the text. */
     static byte[] encode(String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         if (bytes.length > 0xffff) {
             throw new IllegalArgumentException("text of " + bytes.length + " bytes");
         }
-        return bytes;
-    }
-
-    static void put(ByteBuffer target, byte[] encoded) {
-        target.putShort((short) encoded.length).put(encoded);
+        return ByteBuffer.allocate(2 + bytes.length)
+                .putShort((short) bytes.length)
+                .put(bytes)
+                .array();
     }
 
     static String get(ByteBuffer source) {

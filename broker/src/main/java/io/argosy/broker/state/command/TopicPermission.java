@@ -26,11 +26,6 @@ public enum TopicPermission {
     }
 
     static TopicPermission ofCode(byte code) {
-        for (TopicPermission value : values()) {
-            if (value.code == code) {
-                return value;
-            }
-        }
-        throw new IllegalArgumentException("unknown permission of a topic: " + code);
+        return Codes.find(values(), each -> each.code, code, "permission of a topic");
     }
 }

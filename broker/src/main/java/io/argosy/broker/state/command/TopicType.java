@@ -18,11 +18,6 @@ public enum TopicType {
     }
 
     static TopicType ofCode(byte code) {
-        for (TopicType value : values()) {
-            if (value.code == code) {
-                return value;
-            }
-        }
-        throw new IllegalArgumentException("unknown type of a topic: " + code);
+        return Codes.find(values(), each -> each.code, code, "type of a topic");
     }
 }

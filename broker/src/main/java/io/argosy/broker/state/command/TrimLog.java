@@ -18,8 +18,7 @@ public record TrimLog(long timestampMillis, long upToIndex) implements Command {
 
     @Override
     public ByteBuffer encode() {
-        ByteBuffer payload = Fixed.begin(this, 8);
-        return payload.putLong(upToIndex).flip();
+        return Fixed.begin(this, 8).putLong(upToIndex).flip();
     }
 
     /** @throws IllegalArgumentException if the bytes are not a TRIM_LOG command of a known version */

@@ -42,12 +42,7 @@ public final class Undo {
 
         /** @throws IllegalArgumentException if no step has this code */
         public static Step ofCode(byte code) {
-            for (Step step : values()) {
-                if (step.code == code) {
-                    return step;
-                }
-            }
-            throw new IllegalArgumentException("unknown step after a deletion: " + code);
+            return Codes.find(values(), each -> each.code, code, "step after a deletion");
         }
     }
 

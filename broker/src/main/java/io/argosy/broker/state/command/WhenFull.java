@@ -20,11 +20,6 @@ public enum WhenFull {
     }
 
     static WhenFull ofCode(byte code) {
-        for (WhenFull value : values()) {
-            if (value.code == code) {
-                return value;
-            }
-        }
-        throw new IllegalArgumentException("unknown behaviour of a topic when the log is full: " + code);
+        return Codes.find(values(), each -> each.code, code, "behaviour of a topic when the log is full");
     }
 }

@@ -18,8 +18,7 @@ public record Withdraw(long timestampMillis, long ticket, int topicId) implement
 
     @Override
     public ByteBuffer encode() {
-        ByteBuffer payload = Fixed.begin(this, 8 + 4);
-        return payload.putLong(ticket).putInt(topicId).flip();
+        return Fixed.begin(this, 8 + 4).putLong(ticket).putInt(topicId).flip();
     }
 
     /** @throws IllegalArgumentException if the bytes are not a WITHDRAW command of a known version */

@@ -58,18 +58,14 @@ sealed interface SqlNode {
     record Cast(Property property) implements SqlNode {
         @Override
         public Object evaluate(Properties message) {
-            return unknownOr(property.evaluate(message), false);
+            return property.evaluate(message) == Unknown.UNKNOWN ? Unknown.UNKNOWN : (Object) false;
         }
     }
 
     record Negative(SqlNode operand) implements SqlNode {
         @Override
         public Object evaluate(Properties message) {
-            Object value = operand.evaluate(message);
-            if (value instanceof BigDecimal number) {
-                return number.negate();
-            }
-            return Unknown.UNKNOWN;
+            return operand.evaluate(message) instanceof BigDecimal number ? number.negate() : Unknown.UNKNOWN;
         }
 
         @Override
@@ -207,10 +203,6 @@ sealed interface SqlNode {
                     && left.evaluate(message) instanceof String whole
                     && part.holds(whole, text) != negated;
         }
-    }
-
-    private static Object unknownOr(Object value, boolean otherwise) {
-        return value == Unknown.UNKNOWN ? value : (Object) otherwise;
     }
 
     /** Compares two values; returns empty if they are not comparable. */

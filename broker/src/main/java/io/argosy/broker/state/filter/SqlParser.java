@@ -26,6 +26,8 @@ final class SqlParser {
     static final int NODES_MAX = 256;
     static final int DEPTH_MAX = 32;
 
+    private static final Set<String> WORD_OPERATORS = Set.of("BETWEEN", "IN", "CONTAINS", "STARTSWITH", "ENDSWITH");
+
     private final List<Token> tokens;
     private int at;
     private int nodes;
@@ -106,23 +108,15 @@ final class SqlParser {
             } else {
                 boolean negated = operator.is("NOT");
                 String word = (negated ? tokens.get(at + 1) : operator).text();
-                switch (word) {
-                    case "BETWEEN" -> {
-                        at += negated ? 2 : 1;
-                        left = between(left, negated);
-                    }
-                    case "IN" -> {
-                        at += negated ? 2 : 1;
-                        left = in(left, negated);
-                    }
-                    case "CONTAINS", "STARTSWITH", "ENDSWITH" -> {
-                        at += negated ? 2 : 1;
-                        left = node(new SqlNode.PartOf(left, Part.valueOf(word), text(), negated));
-                    }
-                    default -> {
-                        return left;
-                    }
+                if (!WORD_OPERATORS.contains(word)) {
+                    return left;
                 }
+                at += negated ? 2 : 1;
+                left = switch (word) {
+                    case "BETWEEN" -> between(left, negated);
+                    case "IN" -> in(left, negated);
+                    default -> node(new SqlNode.PartOf(left, Part.valueOf(word), text(), negated));
+                };
             }
         }
     }

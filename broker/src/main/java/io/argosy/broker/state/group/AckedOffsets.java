@@ -68,11 +68,6 @@ public final class AckedOffsets {
         return above.next(from);
     }
 
-    /** Returns the number of acknowledged offsets above the base. */
-    long countAboveBase() {
-        return above.size();
-    }
-
     /** Returns the number of acknowledged offsets in [first, end). The range must not start below the base. */
     long count(long first, long end) {
         // Unbounded counts are frequent and may span many chunks, so subtract the short prefix from the total instead.

@@ -89,11 +89,6 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
 
     private record Forgotten(int groupId, int topicId) {}
 
-    /** Creates an instance that assumes no topic is soft-deleted and all features are enabled. */
-    public AppliedProgress(StateStore store, IntPredicate topicExists, QueueEnds ends) {
-        this(store, topicExists, topicId -> true, ends, () -> true);
-    }
-
     /**
      * Loads the consumer groups and their progress from the store.
      *
@@ -262,7 +257,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
      * pulling.
      */
     public synchronized List<Integer> receivedTopics(String name) {
-        return Optional.ofNullable(groups.get(name)).map(group -> group.topics).orElse(Map.of()).entrySet().stream()
+        return topicsOf(name).entrySet().stream()
                 .filter(topic -> topic.getValue().values().stream().anyMatch(queue -> queue.progress.opened()))
                 .map(Map.Entry::getKey)
                 .toList();
@@ -270,8 +265,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
 
     /** Returns whether the consumer group has progress in the topic. */
     public synchronized boolean hasBegun(String name, int topicId) {
-        Group group = groups.get(name);
-        return group != null && group.topics.containsKey(topicId);
+        return topicsOf(name).containsKey(topicId);
     }
 
     private synchronized void keep(KeepFilters command) {
@@ -288,16 +282,14 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
     /** Returns the group's stored filters for the topic, which may apply even if no connected consumer uses them. */
     @Override
     public synchronized List<KeptFilter> keptFilters(String name, int topicId) {
-        return Optional.ofNullable(groups.get(name))
+        return named(name)
                 .map(group -> group.filters.getOrDefault(topicId, List.of()))
                 .orElse(List.of());
     }
 
     @Override
     public synchronized GroupSettings settings(String name) {
-        return Optional.ofNullable(groups.get(name))
-                .map(group -> group.stored.settings())
-                .orElse(GroupSettings.NONE);
+        return named(name).map(group -> group.stored.settings()).orElse(GroupSettings.NONE);
     }
 
     /** Returns whether the feature level has acknowledgement timeouts. */
@@ -342,9 +334,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
     }
 
     private Optional<AppliedQueue> leasedQueue(Release.Settled settled) {
-        return Optional.ofNullable(groups.get(settled.group()))
-                .map(group ->
-                        group.topics.getOrDefault(settled.topicId(), Map.of()).get(settled.queueId()))
+        return find(new QueueRef(settled.group(), settled.topicId(), settled.queueId()))
                 .filter(queue -> queue.progress
                         .lease(settled.offset())
                         .filter(lease -> lease.nonce() == settled.nonce())
@@ -444,6 +434,23 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
         return Stream.concat(groups.values().stream(), hidden.values().stream());
     }
 
+    private Optional<Group> named(String name) {
+        return Optional.ofNullable(groups.get(name));
+    }
+
+    /** Returns a consumer group's queues by topic ID and queue ID; empty if the group does not exist. */
+    private Map<Integer, Map<Integer, AppliedQueue>> topicsOf(String name) {
+        return named(name).map(group -> group.topics).orElse(Map.of());
+    }
+
+    private Map<Integer, AppliedQueue> queuesOf(String name, int topicId) {
+        return topicsOf(name).getOrDefault(topicId, Map.of());
+    }
+
+    private Optional<AppliedQueue> find(QueueRef ref) {
+        return Optional.ofNullable(queuesOf(ref.group(), ref.topicId()).get(ref.queueId()));
+    }
+
     private synchronized void forget(ForgetTopic command) {
         Group group = groups.get(command.group());
         if (group != null) {
@@ -470,7 +477,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
             if (topicExists.test(change.queue().topicId())) {
                 AppliedQueue queue = queue(change.queue());
                 queue.apply(change.change(), entryTimeMillis, ends);
-                Optional.ofNullable(groups.get(change.queue().group())).ifPresent(group -> group.changes++);
+                named(change.queue().group()).ifPresent(group -> group.changes++);
                 touched.add(queue);
             }
         }
@@ -535,16 +542,12 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
      * Returns the lowest valid receipt handle nonce. Lower nonces belong to an earlier consumer group of the same name.
      */
     public synchronized long handlesFrom(String group) {
-        return Optional.ofNullable(groups.get(group))
-                .map(known -> known.stored.handlesFrom())
-                .orElse(handlesFrom);
+        return named(group).map(known -> known.stored.handlesFrom()).orElse(handlesFrom);
     }
 
     /** Returns a counter that increases with each change of the group's progress; 0 if the group does not exist. */
     public synchronized long changes(String group) {
-        return Optional.ofNullable(groups.get(group))
-                .map(known -> known.changes)
-                .orElse(0L);
+        return named(group).map(known -> known.changes).orElse(0L);
     }
 
     /**
@@ -558,7 +561,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
                 .keySet()
                 .forEach(queue -> stored.put(queue, ends.minOffset(queue.topicId(), queue.queueId())));
         synchronized (this) {
-            return Optional.ofNullable(groups.get(name)).map(group -> group.topics).orElse(Map.of()).entrySet().stream()
+            return topicsOf(name).entrySet().stream()
                     .anyMatch(topic -> topic.getValue().entrySet().stream()
                             .anyMatch(queue -> queue.getValue()
                                     .progress
@@ -569,9 +572,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
 
     /** Returns the entry time at which the group was created; 0 if there is no such group. */
     public synchronized long createdMillis(String group) {
-        return Optional.ofNullable(groups.get(group))
-                .map(known -> known.stored.createdMillis())
-                .orElse(0L);
+        return named(group).map(known -> known.stored.createdMillis()).orElse(0L);
     }
 
     public synchronized boolean exists(String group) {
@@ -581,26 +582,16 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
     /** Returns copies of a group's progress in a topic, by queue id. Queues without progress are omitted. */
     public synchronized Map<Integer, QueueProgress> copyOf(String group, int topicId) {
         Map<Integer, QueueProgress> copies = new TreeMap<>();
-        Optional.ofNullable(groups.get(group))
-                .map(known -> known.topics.getOrDefault(topicId, Map.of()))
-                .orElse(Map.of())
-                .forEach((queueId, queue) -> copies.put(queueId, new QueueProgress(queue.progress)));
+        queuesOf(group, topicId).forEach((queueId, queue) -> copies.put(queueId, new QueueProgress(queue.progress)));
         return copies;
     }
 
     public synchronized Optional<QueueProgress> copyOf(QueueRef queue) {
-        return Optional.ofNullable(groups.get(queue.group()))
-                .map(group ->
-                        group.topics.getOrDefault(queue.topicId(), Map.of()).get(queue.queueId()))
-                .map(applied -> new QueueProgress(applied.progress));
+        return find(queue).map(applied -> new QueueProgress(applied.progress));
     }
 
     public synchronized OptionalLong pullOffset(QueueRef queue) {
-        return Optional.ofNullable(groups.get(queue.group()))
-                .map(group ->
-                        group.topics.getOrDefault(queue.topicId(), Map.of()).get(queue.queueId()))
-                .map(applied -> applied.progress.pullOffset())
-                .orElse(OptionalLong.empty());
+        return find(queue).map(applied -> applied.progress.pullOffset()).orElse(OptionalLong.empty());
     }
 
     @Override
@@ -630,9 +621,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
 
     private synchronized Map<QueueRef, Long> firstUnread(String name) {
         Map<QueueRef, Long> unread = new HashMap<>();
-        Optional.ofNullable(groups.get(name))
-                .map(group -> group.topics)
-                .orElse(Map.of())
+        topicsOf(name)
                 .forEach((topicId, byQueue) -> byQueue.forEach((queueId, queue) ->
                         unread.put(new QueueRef(name, topicId, queueId), queue.progress.firstUnread())));
         return unread;
@@ -658,7 +647,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
     @Override
     public synchronized List<Failing> failing(String name, int maxOfQueue) {
         List<Failing> failing = new ArrayList<>();
-        Optional.ofNullable(groups.get(name)).map(group -> group.topics).orElse(Map.of()).values().stream()
+        topicsOf(name).values().stream()
                 .flatMap(queues -> queues.values().stream())
                 .filter(queue -> topicShown.test(queue.key.topicId()))
                 .forEach(queue -> queue.progress.leases().entrySet().stream()
@@ -677,8 +666,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
      * Returns the number of the group's messages in the topic that {@link #failing} or {@link #refused} would report.
      */
     public synchronized long countFailing(String name, int topicId) {
-        return Optional.ofNullable(groups.get(name)).map(group -> group.topics.get(topicId)).stream()
-                .flatMap(queues -> queues.values().stream())
+        return queuesOf(name, topicId).values().stream()
                 .flatMap(queue -> queue.progress.leases().values().stream())
                 .filter(lease -> lease.attempt() > 1 || !lease.failure().isEmpty())
                 .count();
@@ -690,7 +678,7 @@ public final class AppliedProgress implements GroupViews, CommandApplier {
     /** Returns up to {@code max} negatively acknowledged messages of the group in the matching topics. */
     public synchronized List<Refused> refused(String name, IntPredicate ofTopic, int max) {
         List<Refused> refused = new ArrayList<>();
-        Optional.ofNullable(groups.get(name)).map(group -> group.topics).orElse(Map.of()).entrySet().stream()
+        topicsOf(name).entrySet().stream()
                 .filter(topic -> topicShown.test(topic.getKey()) && ofTopic.test(topic.getKey()))
                 .flatMap(topic -> topic.getValue().values().stream())
                 .forEach(queue -> queue.progress.leases().values().stream()

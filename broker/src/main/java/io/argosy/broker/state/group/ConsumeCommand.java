@@ -41,7 +41,6 @@ import java.util.Optional;
 public record ConsumeCommand(long timestampMillis, List<String> groups, List<QueueChange> changes) implements Command {
 
     private static final byte VERSION = 1;
-    private static final int HEADER_BYTES = 10;
 
     private static final int SELECT = 0;
     private static final int OPENED = 1;
@@ -69,10 +68,8 @@ public record ConsumeCommand(long timestampMillis, List<String> groups, List<Que
     @Override
     public ByteBuffer encode() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(256 + 16 * changes.size());
-        ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES)
-                .put(kind().code())
-                .put(VERSION)
-                .putLong(timestampMillis);
+        ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+        Command.putHeader(header, kind(), VERSION, timestampMillis);
         bytes.writeBytes(header.array());
         try {
             new Encoder(CodedOutputStream.newInstance(bytes)).encode(this);
@@ -193,13 +190,7 @@ public record ConsumeCommand(long timestampMillis, List<String> groups, List<Que
         }
     }
 
-    private static final class Decoder {
-
-        private final CodedInputStream in;
-
-        Decoder(CodedInputStream in) {
-            this.in = in;
-        }
+    private record Decoder(CodedInputStream in) {
 
         ConsumeCommand decode(long timestampMillis) throws IOException {
             List<String> groups = readNames();

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.RecordConsumers;
 import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.PendingWrites;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.raft.Entry;
@@ -49,7 +50,7 @@ public final class ConsumerRecords implements CommandApplier {
     /** Each owner's records, the oldest first. */
     private final Map<String, Set<UUID>> byOwner = new TreeMap<>();
 
-    private final List<Row> unwritten = new ArrayList<>();
+    private final PendingWrites unwritten = new PendingWrites(Family.META);
 
     /** Loads the persisted state from the store. */
     public ConsumerRecords(StateStore store) {
@@ -92,7 +93,9 @@ public final class ConsumerRecords implements CommandApplier {
             delete(change.digest());
             if (change.value() != 0) {
                 add(change);
-                unwritten.add(new Row(change, order));
+                ByteBuffer value =
+                        ByteBuffer.allocate(16).putLong(change.value()).putLong(order);
+                unwritten.put(key(change), value.array());
             }
             order++;
             if (byDigest.size() > RECORDS_MAX) {
@@ -119,21 +122,12 @@ public final class ConsumerRecords implements CommandApplier {
         if (owned.isEmpty()) {
             byOwner.remove(record.owner());
         }
-        unwritten.add(new Row(new RecordConsumers.Change(record.owner(), digest, 0), 0));
+        unwritten.delete(key(record));
     }
 
     @Override
     public synchronized void index(StateStore.Batch batch) {
-        for (Row row : unwritten) {
-            if (row.change.value() == 0) {
-                batch.delete(Family.META, key(row.change));
-            } else {
-                ByteBuffer value =
-                        ByteBuffer.allocate(16).putLong(row.change.value()).putLong(row.order);
-                batch.put(Family.META, key(row.change), value.array());
-            }
-        }
-        unwritten.clear();
+        unwritten.drainTo(batch);
     }
 
     private static byte[] key(RecordConsumers.Change change) {

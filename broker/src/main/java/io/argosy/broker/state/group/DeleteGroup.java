@@ -21,11 +21,6 @@ public record DeleteGroup(long timestampMillis, String name, long handlesFrom, l
     private static final byte VERSION = 1;
     private static final byte VERSION_FOR_A_DAY = 2;
 
-    /** Creates a command that deletes the consumer group permanently. */
-    public DeleteGroup(long timestampMillis, String name, long handlesFrom) {
-        this(timestampMillis, name, handlesFrom, 0);
-    }
-
     @Override
     public Kind kind() {
         return Kind.DELETE_GROUP;

@@ -42,7 +42,6 @@ public final class DeliveryEncoder {
     private static final int INVISIBLE_DURATION = 15;
     private static final int DELIVERY_ATTEMPT = 16;
 
-    private static final int LENGTH_DELIMITED = 2;
     private static final int ENCODING_IDENTITY = 1;
     private static final int DIGEST_MD5 = 2;
     private static final byte[] NONE = {};
@@ -108,37 +107,20 @@ public final class DeliveryEncoder {
                 ? NONE
                 : facts.topic().getBytes(StandardCharsets.UTF_8);
         int resourceBytes = CodedOutputStream.computeByteArraySize(RESOURCE_NAME, topic);
-        int topicBytes = topic.length == 0
-                ? 0
-                : CodedOutputStream.computeTagSize(TOPIC)
-                        + CodedOutputStream.computeUInt32SizeNoTag(resourceBytes)
-                        + resourceBytes;
-        int messageBytes = headBytes
-                + CodedOutputStream.computeTagSize(SYSTEM_PROPERTIES)
-                + CodedOutputStream.computeUInt32SizeNoTag(systemBytes)
-                + systemBytes
-                + tailBytes
-                + topicBytes;
-        int wrapperBytes = wrapped
-                ? CodedOutputStream.computeTagSize(RESPONSE_MESSAGE)
-                        + CodedOutputStream.computeUInt32SizeNoTag(messageBytes)
-                : 0;
-
-        byte[] result = new byte[wrapperBytes + messageBytes];
+        int topicBytes = topic.length == 0 ? 0 : ProtoFields.size(TOPIC, resourceBytes);
+        int messageBytes = headBytes + ProtoFields.size(SYSTEM_PROPERTIES, systemBytes) + tailBytes + topicBytes;
+        byte[] result = new byte[wrapped ? ProtoFields.size(RESPONSE_MESSAGE, messageBytes) : messageBytes];
         CodedOutputStream out = CodedOutputStream.newInstance(result);
         if (wrapped) {
-            out.writeTag(RESPONSE_MESSAGE, LENGTH_DELIMITED);
-            out.writeUInt32NoTag(messageBytes);
+            ProtoFields.begin(out, RESPONSE_MESSAGE, messageBytes);
         }
-        copy(stored, stored.position(), headBytes, out);
-        out.writeTag(SYSTEM_PROPERTIES, LENGTH_DELIMITED);
-        out.writeUInt32NoTag(systemBytes);
-        copy(stored, hasSystem ? scan.systemPosition() : stored.limit(), oldSystemBytes, out);
+        ProtoFields.copy(stored, stored.position(), headBytes, out);
+        ProtoFields.begin(out, SYSTEM_PROPERTIES, systemBytes);
+        ProtoFields.copy(stored, hasSystem ? scan.systemPosition() : stored.limit(), oldSystemBytes, out);
         out.write(addition, 0, additionBytes);
-        copy(stored, hasSystem ? scan.systemEnd() : stored.limit(), tailBytes, out);
+        ProtoFields.copy(stored, hasSystem ? scan.systemEnd() : stored.limit(), tailBytes, out);
         if (topicBytes > 0) {
-            out.writeTag(TOPIC, LENGTH_DELIMITED);
-            out.writeUInt32NoTag(resourceBytes);
+            ProtoFields.begin(out, TOPIC, resourceBytes);
             out.writeByteArray(RESOURCE_NAME, topic);
         }
         out.checkNoSpaceLeft();
@@ -146,16 +128,9 @@ public final class DeliveryEncoder {
         return UnsafeByteOperations.unsafeWrap(result);
     }
 
-    private static void copy(ByteBuffer from, int position, int length, CodedOutputStream out) throws IOException {
-        if (length > 0) {
-            out.write(from.slice(position, length));
-        }
-    }
-
     private void write(CodedOutputStream out, ByteBuffer stored, MessageScan scan, DeliveryFacts facts)
             throws IOException {
-        out.writeTag(BODY_DIGEST, LENGTH_DELIMITED);
-        out.writeUInt32NoTag(2 + 2 + 32);
+        ProtoFields.begin(out, BODY_DIGEST, 2 + 2 + 32);
         out.writeEnum(1, DIGEST_MD5);
         out.writeByteArray(2, md5Hex(stored, scan));
         if (scan.bodyEncoding() == 0) {
@@ -165,9 +140,9 @@ public final class DeliveryEncoder {
             out.writeEnum(MESSAGE_TYPE, scan.derivedType());
         }
         if (!scan.hasBornTimestamp()) {
-            writeTime(out, BORN_TIMESTAMP, facts.storeTimestampMillis());
+            ProtoFields.writeTime(out, BORN_TIMESTAMP, facts.storeTimestampMillis());
         }
-        writeTime(out, STORE_TIMESTAMP, facts.storeTimestampMillis());
+        ProtoFields.writeTime(out, STORE_TIMESTAMP, facts.storeTimestampMillis());
         out.writeString(STORE_HOST, storeHost);
         if (facts.receiptHandle().isPresent()) {
             out.writeString(RECEIPT_HANDLE, facts.receiptHandle().get());
@@ -176,23 +151,9 @@ public final class DeliveryEncoder {
         out.writeInt64(QUEUE_OFFSET, facts.queueOffset());
         if (facts.invisibleDuration().isPresent()) {
             Duration invisible = facts.invisibleDuration().get();
-            writeSecondsNanos(out, INVISIBLE_DURATION, invisible.getSeconds(), invisible.getNano());
+            ProtoFields.writeTime(out, INVISIBLE_DURATION, invisible.getSeconds(), invisible.getNano());
         }
         out.writeInt32(DELIVERY_ATTEMPT, facts.deliveryAttempt());
-    }
-
-    private static void writeTime(CodedOutputStream out, int field, long millis) throws IOException {
-        writeSecondsNanos(out, field, Math.floorDiv(millis, 1000L), Math.floorMod(millis, 1000) * 1_000_000);
-    }
-
-    /** Writes a protobuf Timestamp or Duration, which have the same encoding. */
-    private static void writeSecondsNanos(CodedOutputStream out, int field, long seconds, int nanos)
-            throws IOException {
-        out.writeTag(field, LENGTH_DELIMITED);
-        out.writeUInt32NoTag(
-                CodedOutputStream.computeInt64Size(1, seconds) + CodedOutputStream.computeInt32Size(2, nanos));
-        out.writeInt64(1, seconds);
-        out.writeInt32(2, nanos);
     }
 
     private byte[] md5Hex(ByteBuffer stored, MessageScan scan) {

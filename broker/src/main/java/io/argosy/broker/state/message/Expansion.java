@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /**
  * Converts the messages of a compact batch into individual serialized apache.rocketmq.v2.Message values, for consumers
@@ -15,8 +16,6 @@ import java.nio.charset.StandardCharsets;
  * Not thread-safe.
  */
 public final class Expansion {
-
-    private static final int LENGTH_DELIMITED = 2;
 
     // Field numbers of Message and Resource.
     private static final int TOPIC = 1;
@@ -85,12 +84,10 @@ public final class Expansion {
         CodedOutputStream out = CodedOutputStream.newInstance(written);
         out.writeEnum(BODY_ENCODING, ENCODING_IDENTITY);
         out.writeEnum(MESSAGE_TYPE, type());
-        writeTime(out, BORN_TIMESTAMP, batch.bornMillis());
+        ProtoFields.writeTime(out, BORN_TIMESTAMP, batch.bornMillis());
         out.writeByteArray(BORN_HOST, host);
         out.writeInt32(QUEUE_ID, batch.queueId());
-        byte[] exact = new byte[out.getTotalBytesWritten()];
-        System.arraycopy(written, 0, exact, 0, exact.length);
-        return exact;
+        return Arrays.copyOf(written, out.getTotalBytesWritten());
     }
 
     private int type() {
@@ -118,60 +115,32 @@ public final class Expansion {
                 + 1
                 + MessageIds.LENGTH
                 + common.length
-                + (delayed ? field(DELIVERY_TIMESTAMP, timeBytes(batch.dueMillis(ordinal))) : 0);
-        int size = field(TOPIC, topicBytes)
+                + (delayed ? ProtoFields.size(DELIVERY_TIMESTAMP, ProtoFields.timeBytes(batch.dueMillis(ordinal))) : 0);
+        int size = ProtoFields.size(TOPIC, topicBytes)
                 + cursor.propertiesLength()
-                + field(SYSTEM_PROPERTIES, systemBytes)
-                + field(BODY, cursor.bodyLength());
+                + ProtoFields.size(SYSTEM_PROPERTIES, systemBytes)
+                + ProtoFields.size(BODY, cursor.bodyLength());
         byte[] message = new byte[size];
         CodedOutputStream out = CodedOutputStream.newInstance(message);
         try {
-            begin(out, TOPIC, topicBytes);
+            ProtoFields.begin(out, TOPIC, topicBytes);
             out.writeByteArray(RESOURCE_NAME, topic);
-            copy(bytes, cursor.propertiesPosition(), cursor.propertiesLength(), out);
-            begin(out, SYSTEM_PROPERTIES, systemBytes);
-            copy(bytes, cursor.systemPosition(), cursor.systemLength(), out);
+            ProtoFields.copy(bytes, cursor.propertiesPosition(), cursor.propertiesLength(), out);
+            ProtoFields.begin(out, SYSTEM_PROPERTIES, systemBytes);
+            ProtoFields.copy(bytes, cursor.systemPosition(), cursor.systemLength(), out);
             byte[] id = new byte[MessageIds.LENGTH];
             batch.writeMessageId(ordinal, id, 0);
             out.writeByteArray(MESSAGE_ID, id);
             out.writeRawBytes(common);
             if (delayed) {
-                writeTime(out, DELIVERY_TIMESTAMP, batch.dueMillis(ordinal));
+                ProtoFields.writeTime(out, DELIVERY_TIMESTAMP, batch.dueMillis(ordinal));
             }
-            begin(out, BODY, cursor.bodyLength());
-            copy(bodies, cursor.bodyPosition(), cursor.bodyLength(), out);
+            ProtoFields.begin(out, BODY, cursor.bodyLength());
+            ProtoFields.copy(bodies, cursor.bodyPosition(), cursor.bodyLength(), out);
             out.checkNoSpaceLeft();
         } catch (IOException e) {
             throw new UncheckedIOException(e); // unreachable: the array has the exact size
         }
         return ByteBuffer.wrap(message);
-    }
-
-    private static void writeTime(CodedOutputStream out, int number, long millis) throws IOException {
-        begin(out, number, timeBytes(millis));
-        out.writeInt64(1, Math.floorDiv(millis, 1000L));
-        out.writeInt32(2, Math.floorMod(millis, 1000) * 1_000_000);
-    }
-
-    private static int timeBytes(long millis) {
-        return CodedOutputStream.computeInt64Size(1, Math.floorDiv(millis, 1000L))
-                + CodedOutputStream.computeInt32Size(2, Math.floorMod(millis, 1000) * 1_000_000);
-    }
-
-    private static int field(int number, int contentBytes) {
-        return CodedOutputStream.computeTagSize(number)
-                + CodedOutputStream.computeUInt32SizeNoTag(contentBytes)
-                + contentBytes;
-    }
-
-    private static void begin(CodedOutputStream out, int number, int contentBytes) throws IOException {
-        out.writeTag(number, LENGTH_DELIMITED);
-        out.writeUInt32NoTag(contentBytes);
-    }
-
-    private static void copy(ByteBuffer from, int position, int length, CodedOutputStream out) throws IOException {
-        if (length > 0) {
-            out.write(from.slice(position, length));
-        }
     }
 }

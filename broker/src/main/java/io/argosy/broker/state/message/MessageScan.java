@@ -188,16 +188,12 @@ public final class MessageScan {
             int tag = fieldTag();
             switch (tag >>> 3) {
                 case 1 -> {
-                    if (expect(tag, LENGTH, "topic.resource_namespace")) {
-                        namespaceLength = string("topic.resource_namespace");
-                        namespacePosition = at - namespaceLength;
-                    }
+                    namespaceLength = string(tag, "topic.resource_namespace");
+                    namespacePosition = at - namespaceLength;
                 }
                 case 2 -> {
-                    if (expect(tag, LENGTH, "topic.name")) {
-                        topicLength = string("topic.name");
-                        topicPosition = at - topicLength;
-                    }
+                    topicLength = string(tag, "topic.name");
+                    topicPosition = at - topicLength;
                 }
                 default -> skip(tag);
             }
@@ -212,16 +208,8 @@ public final class MessageScan {
         while (problem == null && at < limit) {
             int tag = fieldTag();
             switch (tag >>> 3) {
-                case 1 -> {
-                    if (expect(tag, LENGTH, "user_properties.key")) {
-                        keyLength = string("user_properties.key");
-                    }
-                }
-                case 2 -> {
-                    if (expect(tag, LENGTH, "user_properties.value")) {
-                        valueLength = string("user_properties.value");
-                    }
-                }
+                case 1 -> keyLength = string(tag, "user_properties.key");
+                case 2 -> valueLength = string(tag, "user_properties.value");
                 default -> skip(tag);
             }
         }
@@ -245,34 +233,24 @@ public final class MessageScan {
         int field = tag >>> 3;
         switch (field) {
             case 1 -> {
-                if (expect(tag, LENGTH, "tag")) {
-                    tagLength = string("tag");
-                    tagPosition = at - tagLength;
-                }
+                tagLength = string(tag, "tag");
+                tagPosition = at - tagLength;
             }
             case 2 -> {
-                if (expect(tag, LENGTH, "keys")) {
-                    keyBytes += string("keys");
-                    keyCount++;
-                }
+                keyBytes += string(tag, "keys");
+                keyCount++;
             }
             case 3 -> {
-                if (expect(tag, LENGTH, "message_id")) {
-                    messageIdLength = string("message_id");
-                    messageIdPosition = at - messageIdLength;
-                }
+                messageIdLength = string(tag, "message_id");
+                messageIdPosition = at - messageIdLength;
             }
             case 17 -> {
-                if (expect(tag, LENGTH, "message_group")) {
-                    groupLength = string("message_group");
-                    groupPosition = at - groupLength;
-                }
+                groupLength = string(tag, "message_group");
+                groupPosition = at - groupLength;
             }
             case 21 -> {
-                if (expect(tag, LENGTH, "lite_topic")) {
-                    liteTopicLength = string("lite_topic");
-                    liteTopicPosition = at - liteTopicLength;
-                }
+                liteTopicLength = string(tag, "lite_topic");
+                liteTopicPosition = at - liteTopicLength;
             }
             case 8, 10, 12, 18 -> {
                 if (expect(tag, LENGTH, "a text in system_properties")) {
@@ -310,8 +288,8 @@ public final class MessageScan {
                 skip(tag);
             } else if (field <= varints) {
                 number(tag);
-            } else if (expect(tag, LENGTH, "digest")) {
-                string("digest");
+            } else {
+                string(tag, "digest");
             }
         }
         limit = outer;
@@ -327,8 +305,8 @@ public final class MessageScan {
             int tag = fieldTag();
             if (tag >>> 3 > 2) {
                 skip(tag);
-            } else if (expect(tag, LENGTH, "dead_letter_queue")) {
-                string("dead_letter_queue");
+            } else {
+                string(tag, "dead_letter_queue");
             }
         }
         limit = outer;
@@ -426,6 +404,11 @@ public final class MessageScan {
         }
         at += length;
         return length;
+    }
+
+    /** Checks that the field is length-delimited, then reads it like {@link #string(String)}. */
+    private int string(int tag, String field) {
+        return expect(tag, LENGTH, field) ? string(field) : 0;
     }
 
     private void skip(int tag) {

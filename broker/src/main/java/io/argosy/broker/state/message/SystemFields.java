@@ -14,7 +14,7 @@ public final class SystemFields {
     public static final int ABSENT = MessageScan.ABSENT;
 
     /** Field numbers in apache.rocketmq.v2.SystemProperties. */
-    public static final int KEYS = 2;
+    private static final int KEYS = 2;
 
     public static final int MESSAGE_ID = 3;
 
@@ -47,19 +47,19 @@ public final class SystemFields {
         return found;
     }
 
-    /** Visits each value of a string field of the system properties in order, until the visitor returns false. */
-    public static void texts(ByteBuffer message, int position, int length, int field, RangeVisitor visitor) {
-        texts(system(message, position, length), message, field, visitor);
+    /** Visits each message key in the system properties in order, until the visitor returns false. */
+    public static void texts(ByteBuffer message, int position, int length, RangeVisitor visitor) {
+        texts(system(message, position, length), message, visitor);
     }
 
-    /** Visits values as {@link #texts} does, but in bare system properties, as a compact batch stores them. */
-    public static void textsOf(ByteBuffer system, int position, int length, int field, RangeVisitor visitor) {
-        texts(new Walk(system, position, position + length), system, field, visitor);
+    /** Visits keys as {@link #texts} does, but in bare system properties, as a compact batch stores them. */
+    public static void textsOf(ByteBuffer system, int position, int length, RangeVisitor visitor) {
+        texts(new Walk(system, position, position + length), system, visitor);
     }
 
-    private static void texts(Walk system, ByteBuffer bytes, int field, RangeVisitor visitor) {
+    private static void texts(Walk system, ByteBuffer bytes, RangeVisitor visitor) {
         while (system.next()) {
-            if (system.field == field
+            if (system.field == KEYS
                     && !visitor.visit(bytes, system.valuePosition, system.valueEnd - system.valuePosition)) {
                 return;
             }

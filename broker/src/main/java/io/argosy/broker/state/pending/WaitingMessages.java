@@ -9,11 +9,11 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.pending.WaitingMessage.State;
 import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.PendingWrites;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.raft.Entry;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +27,6 @@ import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The replicated state of delayed and half messages. A message is tracked either in the row of its log entry or in its
@@ -52,9 +51,6 @@ public final class WaitingMessages implements CommandApplier {
         OTHER_TOPIC
     }
 
-    @SuppressWarnings("ArrayRecordComponent") // only passed to the store, never compared
-    private record Write(byte[] key, byte @Nullable [] value) {}
-
     /** The number and total size of all pending messages. */
     public record Totals(long messages, long bytes) {}
 
@@ -66,7 +62,7 @@ public final class WaitingMessages implements CommandApplier {
 
     // Changes of the current apply batch, which its later entries must see.
     private final Map<Long, Optional<WaitingMessage>> changed = new HashMap<>();
-    private final List<Write> writes = new ArrayList<>();
+    private final PendingWrites writes = new PendingWrites(Family.META);
     private long earliestMillis = Long.MAX_VALUE;
     private long runMillis;
 
@@ -255,7 +251,7 @@ public final class WaitingMessages implements CommandApplier {
 
     private void add(WaitingMessage message) {
         put(message);
-        writes.add(new Write(keyInIndex(message), new byte[0]));
+        writes.put(keyInIndex(message), new byte[0]);
         count(1, message.bytes().remaining());
         if (message.state() == State.WAITS) {
             timed(message.dueMillis());
@@ -289,8 +285,8 @@ public final class WaitingMessages implements CommandApplier {
             return;
         }
         put(ended);
-        writes.add(new Write(keyInIndex(message), null));
-        writes.add(new Write(Keys.inIndex(Keys.TIME, ended.forgetMillis(), message.ticket()), new byte[0]));
+        writes.delete(keyInIndex(message));
+        writes.put(Keys.inIndex(Keys.TIME, ended.forgetMillis(), message.ticket()), new byte[0]);
         count(-1, -message.bytes().remaining());
         if (ended.state() == State.WITHDRAWN) {
             timed(ended.forgetMillis()); // The record has already expired if the transaction was open for over a day.
@@ -403,13 +399,13 @@ public final class WaitingMessages implements CommandApplier {
 
     private void put(WaitingMessage message) {
         changed.put(message.ticket(), Optional.of(message));
-        writes.add(new Write(Keys.ofMessage(message.ticket()), message.encode()));
+        writes.put(Keys.ofMessage(message.ticket()), message.encode());
     }
 
     private void remove(WaitingMessage message, long timeMillis) {
         changed.put(message.ticket(), Optional.empty());
-        writes.add(new Write(Keys.ofMessage(message.ticket()), null));
-        writes.add(new Write(Keys.inIndex(Keys.TIME, timeMillis, message.ticket()), null));
+        writes.delete(Keys.ofMessage(message.ticket()));
+        writes.delete(Keys.inIndex(Keys.TIME, timeMillis, message.ticket()));
     }
 
     private void timed(long millis) {
@@ -422,15 +418,10 @@ public final class WaitingMessages implements CommandApplier {
 
     @Override
     public void index(StateStore.Batch batch) {
-        for (Write write : writes) {
-            if (write.value == null) {
-                batch.delete(Family.META, write.key);
-            } else {
-                batch.put(Family.META, write.key, write.value);
-            }
-        }
+        boolean changedRows = !writes.isEmpty();
+        writes.drainTo(batch);
         entries.index(batch, runMillis, this::timed);
-        if (!writes.isEmpty() || entries.isChanged()) {
+        if (changedRows || entries.isChanged()) {
             batch.put(
                     Family.META,
                     Keys.totals(),
@@ -439,7 +430,6 @@ public final class WaitingMessages implements CommandApplier {
                             .putLong(totals.bytes)
                             .array());
         }
-        writes.clear();
     }
 
     @Override

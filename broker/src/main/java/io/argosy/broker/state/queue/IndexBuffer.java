@@ -1,5 +1,6 @@
 package io.argosy.broker.state.queue;
 
+import io.argosy.broker.state.store.PendingWrites;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import java.nio.ByteBuffer;
@@ -11,9 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiConsumer;
 import java.util.function.IntPredicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A write-behind buffer for the queue index, which saves most store writes when many queues receive small batches. The
@@ -118,7 +117,7 @@ final class IndexBuffer {
     }
 
     private final Limits limits;
-    private final BiConsumer<byte[], byte @Nullable []> writes;
+    private final PendingWrites writes;
     private final Map<Long, Queue> queues = new ConcurrentHashMap<>();
     private final List<Queue> changed = new ArrayList<>();
     private final Deque<JournalRow> journal = new ArrayDeque<>();
@@ -133,10 +132,9 @@ final class IndexBuffer {
      * Loads the open rows from the journal.
      *
      * @param topicExists journal rows of deleted topics stay in the store until they are the oldest
-     * @param writes takes a key and its new value, or null to delete the key
+     * @param writes collects the changes to the store
      */
-    IndexBuffer(
-            StateStore store, IntPredicate topicExists, Limits limits, BiConsumer<byte[], byte @Nullable []> writes) {
+    IndexBuffer(StateStore store, IntPredicate topicExists, Limits limits, PendingWrites writes) {
         this.limits = limits;
         this.writes = writes;
         store.scan(Family.QUEUE_INDEX, key(0, 0, 0), key(Long.MAX_VALUE, 0, 0), (key, value) -> {
@@ -215,7 +213,7 @@ final class IndexBuffer {
             return;
         }
         byte[] key = key(logIndex, topicId, records.getInt(0));
-        writes.accept(key, Arrays.copyOf(records.array(), records.position()));
+        writes.put(key, Arrays.copyOf(records.array(), records.position()));
         addToJournal(key, records.position());
         records.clear();
         while (journalBytes > limits.journalBytes || openRows > limits.openRows) {
@@ -233,7 +231,7 @@ final class IndexBuffer {
                     write(first.queue);
                 }
             }
-            writes.accept(oldest.key, null);
+            writes.delete(oldest.key);
             journalBytes -= KEY_BYTES + oldest.sizeBytes;
         }
     }
@@ -279,7 +277,7 @@ final class IndexBuffer {
     private void write(Queue queue) {
         if (queue.isOpen()) {
             byte[] key = QueueIndex.key(queue.topicId, queue.queueId, queue.baseOffset);
-            writes.accept(key, Arrays.copyOf(queue.bytes, queue.length));
+            writes.put(key, Arrays.copyOf(queue.bytes, queue.length));
             drop(queue);
         }
     }

@@ -1,5 +1,6 @@
 package io.argosy.broker.state.queue;
 
+import io.argosy.broker.state.store.PendingWrites;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.wire.batch.CompactBatch;
@@ -12,7 +13,6 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Updates and persists {@link ProducerSequences}, the deduplication state of compact batches. The store is read only at
@@ -39,9 +39,6 @@ final class ProducerRows {
     private static final int ENTRY_HEAD_BYTES = 13;
     private static final int ENTRY_BATCH_BYTES = 32;
 
-    @SuppressWarnings("ArrayRecordComponent") // only passed to the store, never compared
-    private record Write(byte[] key, byte @Nullable [] value) {}
-
     private record SingleRow(ByteBuffer key, ByteBuffer value) {
         long logIndex() {
             return value.getLong(LOG_INDEX_AT);
@@ -55,7 +52,7 @@ final class ProducerRows {
     private final Map<Long, int[]> references = new HashMap<>();
 
     /** The writes of the current apply batch, in order. */
-    private final List<Write> writes = new ArrayList<>();
+    private final PendingWrites writes = new PendingWrites(Family.PRODUCERS);
 
     /** The value of the current entry's row. */
     private ByteBuffer entryRow = ByteBuffer.allocate(1024);
@@ -143,7 +140,7 @@ final class ProducerRows {
         if (withId) {
             value.putInt((int) idCounter);
         }
-        writes.add(new Write(key(batch.producer(), batch.topicId(), batch.queueId()), value.array()));
+        writes.put(key(batch.producer(), batch.topicId(), batch.queueId()), value.array());
         forgetOld(timeMillis);
     }
 
@@ -165,7 +162,7 @@ final class ProducerRows {
 
     void endEntry(long logIndex, long timeMillis) {
         if (entryRow.position() > 0) {
-            writes.add(new Write(entryKey(logIndex), Arrays.copyOf(entryRow.array(), entryRow.position())));
+            writes.put(entryKey(logIndex), Arrays.copyOf(entryRow.array(), entryRow.position()));
             entryRow.clear();
             forgetOld(timeMillis);
         }
@@ -225,22 +222,16 @@ final class ProducerRows {
         long entry = sequences.entryRow(row);
         int[] count = references.get(entry);
         if (count == null) {
-            writes.add(new Write(key(sequences.producer(row), sequences.topicId(row), sequences.queueId(row)), null));
+            writes.delete(key(sequences.producer(row), sequences.topicId(row), sequences.queueId(row)));
         } else if (--count[0] == 0) {
             references.remove(entry);
-            writes.add(new Write(entryKey(entry), null));
+            writes.delete(entryKey(entry));
         }
     }
 
     void writeTo(StateStore.Batch batch) {
-        for (Write write : writes) {
-            if (write.value == null) {
-                batch.delete(Family.PRODUCERS, write.key);
-            } else {
-                batch.put(Family.PRODUCERS, write.key, write.value);
-            }
-        }
-        writes.clear();
+
+        writes.drainTo(batch);
     }
 
     private static byte[] key(long producer, int topicId, int queueId) {

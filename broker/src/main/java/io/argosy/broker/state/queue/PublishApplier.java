@@ -184,9 +184,7 @@ public final class PublishApplier implements CommandApplier {
             return new PublishOutcome.Stored(base);
         }
         appendNewOnes(topic.get(), batch, entry.index(), entryTimeMillis, groups);
-        long[] all = new long[batch.count()];
-        System.arraycopy(offsets, 0, all, 0, all.length);
-        return new PublishOutcome.SomeDuplicates(all);
+        return new PublishOutcome.SomeDuplicates(Arrays.copyOf(offsets, batch.count()));
     }
 
     /** Deduplicates and stores pending messages. The outcome contains their tickets instead of offsets. */

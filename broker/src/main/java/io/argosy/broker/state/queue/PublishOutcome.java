@@ -4,7 +4,9 @@ package io.argosy.broker.state.queue;
 public sealed interface PublishOutcome {
 
     /** Returns the queue offset of a message, whether this entry or an earlier one stored it. */
-    long offset(int ordinal);
+    default long offset(int ordinal) {
+        throw new IllegalStateException("nothing was stored");
+    }
 
     /** All messages were new. */
     record Stored(long baseOffset) implements PublishOutcome {
@@ -41,18 +43,8 @@ public sealed interface PublishOutcome {
     }
 
     /** Nothing is stored: a compact batch has message groups that do not belong to its queue. */
-    record Misplaced() implements PublishOutcome {
-        @Override
-        public long offset(int ordinal) {
-            throw new IllegalStateException("nothing was stored");
-        }
-    }
+    record Misplaced() implements PublishOutcome {}
 
     /** Nothing is stored: the topic was deleted before this entry, or has no such queue. */
-    record NoSuchQueue() implements PublishOutcome {
-        @Override
-        public long offset(int ordinal) {
-            throw new IllegalStateException("nothing was stored");
-        }
-    }
+    record NoSuchQueue() implements PublishOutcome {}
 }

@@ -3,6 +3,7 @@ package io.argosy.broker.state.queue;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.PendingWrites;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.topic.TopicTable;
@@ -49,7 +50,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
     private final LongAdder appended = new LongAdder();
 
     // Applier thread only.
-    private final List<PendingWrite> pending = new ArrayList<>();
+    private final PendingWrites pending = new PendingWrites(Family.QUEUE_INDEX);
     private boolean trimChanged;
     private LongBinaryOperator trimmable = (trimmedIndex, wantedIndex) -> wantedIndex;
 
@@ -65,10 +66,6 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
      * retention at the given time.
      */
     private record TrimPoint(long logIndex, long timeMillis, long generation) {}
-
-    /** A buffered store write. Without a value, it deletes the key, or the range if it has a range end. */
-    @SuppressWarnings("ArrayRecordComponent") // only passed to the store, never compared
-    private record PendingWrite(byte[] key, byte @Nullable [] value, byte @Nullable [] rangeEnd) {}
 
     /** Loads the persisted state from the store. */
     public QueueIndex(StateStore store, TopicTable topics) {
@@ -87,12 +84,8 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
     }
 
     private static IndexBuffer storedBuffer(
-            StateStore store, TopicTable topics, IndexBuffer.Limits limits, List<PendingWrite> writes) {
-        return new IndexBuffer(
-                store,
-                topicId -> topics.stored(topicId).isPresent(),
-                limits,
-                (key, value) -> writes.add(new PendingWrite(key, value, null)));
+            StateStore store, TopicTable topics, IndexBuffer.Limits limits, PendingWrites writes) {
+        return new IndexBuffer(store, topicId -> topics.stored(topicId).isPresent(), limits, writes);
     }
 
     private static TrimPoint storedTrim(StateStore store, long generation) {
@@ -426,10 +419,9 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
             TagHashes groups) {
         long base = assignOffsets(topic, queueId, count);
         buffer.close(topic.topicId(), queueId, logIndex);
-        pending.add(new PendingWrite(
+        pending.put(
                 key(topic.topicId(), queueId, base),
-                MessageRun.encode(logIndex, firstOrdinal, count, timestampMillis, tags, groups),
-                null));
+                MessageRun.encode(logIndex, firstOrdinal, count, timestampMillis, tags, groups));
         return base;
     }
 
@@ -510,21 +502,12 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
     private void topicDeleted(int topicId) {
         forgetSlots(topicId);
         buffer.topicDeleted(topicId);
-        pending.add(new PendingWrite(key(topicId, 0, 0), null, key(topicId + 1, 0, 0)));
+        pending.deleteRange(key(topicId, 0, 0), key(topicId + 1, 0, 0));
     }
 
     @Override
     public void index(StateStore.Batch batch) {
-        for (PendingWrite write : pending) {
-            if (write.value != null) {
-                batch.put(Family.QUEUE_INDEX, write.key, write.value);
-            } else if (write.rangeEnd != null) {
-                batch.deleteRange(Family.QUEUE_INDEX, write.key, write.rangeEnd);
-            } else {
-                batch.delete(Family.QUEUE_INDEX, write.key);
-            }
-        }
-        pending.clear();
+        pending.drainTo(batch);
         if (trimChanged) {
             batch.put(
                     Family.META,

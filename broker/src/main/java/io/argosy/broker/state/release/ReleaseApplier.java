@@ -25,7 +25,14 @@ import java.util.Set;
  * Applies RELEASE entries: if the command's precondition still holds, enqueues its messages and atomically applies the
  * accompanying state change.
  */
-public final class ReleaseApplier implements CommandApplier {
+public record ReleaseApplier(
+        TopicTable topics,
+        QueueIndex queues,
+        AppliedProgress progress,
+        WaitingMessages waiting,
+        PublishApplier published,
+        FeatureLevel features)
+        implements CommandApplier {
 
     /** The result of applying a RELEASE entry. */
     public enum Outcome {
@@ -43,33 +50,6 @@ public final class ReleaseApplier implements CommandApplier {
      * @param slots the location of each message, whether stored now or earlier; empty unless the outcome is DONE
      */
     public record Placed(Outcome outcome, List<Slot> slots) {}
-
-    private final TopicTable topics;
-    private final QueueIndex queues;
-    private final AppliedProgress progress;
-    private final WaitingMessages waiting;
-    private final PublishApplier published;
-    private final FeatureLevel features;
-
-    /**
-     * Creates the applier, which has no state of its own.
-     *
-     * @param published the applier that deduplicates and stores the messages of atomic sends
-     */
-    public ReleaseApplier(
-            TopicTable topics,
-            QueueIndex queues,
-            AppliedProgress progress,
-            WaitingMessages waiting,
-            PublishApplier published,
-            FeatureLevel features) {
-        this.published = published;
-        this.features = features;
-        this.waiting = waiting;
-        this.topics = topics;
-        this.queues = queues;
-        this.progress = progress;
-    }
 
     @Override
     public Set<Command.Kind> kinds() {

@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -160,7 +159,7 @@ public final class RocksStateStore implements StateStore {
         this.readOptions = own(new ReadOptions());
         this.persistedOnly = own(new ReadOptions()).setReadTier(ReadTier.PERSISTED_TIER);
         try {
-            this.db = openDatabase(handles);
+            this.db = openDatabase();
         } catch (RocksDBException e) {
             closeOwned();
             throw e;
@@ -182,10 +181,14 @@ public final class RocksStateStore implements StateStore {
         }
     }
 
-    private RocksDB openDatabase(Map<Family, ColumnFamilyHandle> byFamily) throws RocksDBException {
+    private RocksDB openDatabase() throws RocksDBException {
         List<ColumnFamilyHandle> opened = new ArrayList<>();
         RocksDB database = RocksDB.open(dbOptions, files.path().toString(), descriptors(), opened);
-        name(opened, byFamily);
+        // The handles have the order of the descriptors. The first is the default column family, which is not used.
+        opened.remove(0).close();
+        for (Family family : Family.values()) {
+            handles.put(family, opened.remove(0));
+        }
         return database;
     }
 
@@ -225,15 +228,6 @@ public final class RocksStateStore implements StateStore {
         @Override
         public void onFlushCompleted(RocksDB flushing, FlushJobInfo info) {
             paceCompactions(flushing);
-        }
-    }
-
-    /** Maps the opened handles to their column families, and closes the handle of RocksDB's unused default family. */
-    private static void name(List<ColumnFamilyHandle> opened, Map<Family, ColumnFamilyHandle> byFamily) {
-        opened.get(0).close();
-        Iterator<ColumnFamilyHandle> inOrder = opened.subList(1, opened.size()).iterator();
-        for (Family family : Family.values()) {
-            byFamily.put(family, inOrder.next());
         }
     }
 
@@ -703,7 +697,7 @@ public final class RocksStateStore implements StateStore {
             }
             closeDatabase();
             files.replaceBy(source);
-            db = openDatabase(handles);
+            db = openDatabase();
             appliedIndex = readDurableIndex();
             files.replaced();
             restored = true;

@@ -36,26 +36,24 @@ public record TopicView(
         OldRetention oldRetention,
         long deletedUntilMillis) {
 
-    /** Creates the view of a topic whose settings were never changed. */
-    public TopicView(
-            String name,
-            int topicId,
-            int queueCount,
-            Duration retention,
-            WhenFull whenFull,
-            TopicType type,
-            TopicPermission permission,
-            int groupQueues) {
-        this(name, topicId, queueCount, retention, whenFull, type, permission, groupQueues, 0, OldRetention.NONE, 0);
-    }
-
     /** Creates the view of a topic with default settings. */
     public TopicView(String name, int topicId, int queueCount, Duration retention) {
         this(name, topicId, queueCount, retention, WhenFull.DELETE_OLDEST);
     }
 
     public TopicView(String name, int topicId, int queueCount, Duration retention, WhenFull whenFull) {
-        this(name, topicId, queueCount, retention, whenFull, TopicType.NORMAL, TopicPermission.READ_WRITE, 0);
+        this(
+                name,
+                topicId,
+                queueCount,
+                retention,
+                whenFull,
+                TopicType.NORMAL,
+                TopicPermission.READ_WRITE,
+                0,
+                0,
+                OldRetention.NONE,
+                0);
     }
 
     /** Returns the settings that are synchronized between all broker groups that host the topic. */

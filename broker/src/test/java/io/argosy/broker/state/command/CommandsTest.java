@@ -192,7 +192,7 @@ class CommandsTest {
     @Test
     void truncatedCommandsAreRefused() {
         CreateTopic plain = new CreateTopic(1, "ab", 8, Duration.ofHours(1));
-        CreateTopic strict = new CreateTopic(1, "ab", 8, Duration.ofHours(1), WhenFull.REFUSE);
+        CreateTopic strict = new CreateTopic(1, "ab", 8, Duration.ofHours(1), WhenFull.REFUSE, TopicType.NORMAL);
         TopicSettings settings = new TopicSettings(Optional.of(WhenFull.REFUSE), Optional.of(Duration.ofHours(1)));
         List<Function<ByteBuffer, Command>> decoders = List.of(
                 PublishBatch::of,

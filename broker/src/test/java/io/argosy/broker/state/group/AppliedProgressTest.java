@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -48,7 +49,7 @@ class AppliedProgressTest {
     @Test
     void failuresAreInTheStoreAmongOtherLeases() {
         MapStore store = new MapStore();
-        AppliedProgress applied = new AppliedProgress(store, topicId -> true, readable(0, 100));
+        AppliedProgress applied = progressOf(store, topicId -> true, readable(0, 100));
         Lease refused = new Lease(1, 5, 6, "", 0, Lease.Kind.TIMED, "NoRoute");
         Lease inWork = new Lease(1, 5, 6, "me", 0, true);
         List<QueueChange> changes = List.of(
@@ -58,7 +59,7 @@ class AppliedProgressTest {
 
         apply(applied, store, new ConsumeCommand(1, List.of("group"), changes));
 
-        AppliedProgress reopened = new AppliedProgress(store, topicId -> true, readable(0, 100));
+        AppliedProgress reopened = progressOf(store, topicId -> true, readable(0, 100));
         assertThat(reopened.copyOf(QUEUE).orElseThrow().leases().values()).containsExactly(inWork, refused, inWork);
     }
 
@@ -71,7 +72,7 @@ class AppliedProgressTest {
     @Test
     void groupsAreCreatedByTheEntryThatNamesThemFirst() {
         MapStore store = new MapStore();
-        AppliedProgress applied = new AppliedProgress(store, topicId -> true, readable(0, 0));
+        AppliedProgress applied = progressOf(store, topicId -> true, readable(0, 0));
 
         apply(applied, store, new ConsumeCommand(1000, List.of("b", "a"), List.of()));
         apply(applied, store, new ConsumeCommand(2000, List.of("a", "c"), List.of()));
@@ -80,7 +81,7 @@ class AppliedProgressTest {
         assertThat(applied.group("b").orElseThrow().groupId()).isEqualTo(1);
         assertThat(applied.group("a").orElseThrow().groupId()).isEqualTo(2);
         assertThat(applied.group("a").orElseThrow().createdMillis()).isEqualTo(1000);
-        assertThat(new AppliedProgress(store, topicId -> true, readable(0, 0))
+        assertThat(progressOf(store, topicId -> true, readable(0, 0))
                         .group("c")
                         .orElseThrow()
                         .groupId())
@@ -90,7 +91,7 @@ class AppliedProgressTest {
     @Test
     void operatorsSeeWhereAGroupStands() {
         MapStore store = new MapStore();
-        AppliedProgress applied = new AppliedProgress(store, topicId -> true, readable(0, 100));
+        AppliedProgress applied = progressOf(store, topicId -> true, readable(0, 100));
         apply(
                 applied,
                 store,
@@ -112,7 +113,7 @@ class AppliedProgressTest {
     @Test
     void whatWasDeletedIsNeitherReadNorLeftToRead() {
         MapStore store = new MapStore();
-        AppliedProgress applied = new AppliedProgress(store, topicId -> true, readable(50, 100));
+        AppliedProgress applied = progressOf(store, topicId -> true, readable(50, 100));
         Lease inHand = new Lease(1, 1000, 6, "me", 0, false);
         apply(
                 applied,
@@ -143,7 +144,7 @@ class AppliedProgressTest {
     @Test
     void millionsOfMessagesAfterOneThatIsMissingLieInTheStoreUntilItIsAcknowledged() {
         MapStore store = new MapStore();
-        AppliedProgress applied = new AppliedProgress(store, topicId -> true, readable(0, 3_000_000));
+        AppliedProgress applied = progressOf(store, topicId -> true, readable(0, 3_000_000));
         for (int first = 1; first < 3_000_000; first += 100_000) {
             int count = Math.min(100_000, 3_000_000 - first);
             apply(
@@ -151,14 +152,15 @@ class AppliedProgressTest {
                     store,
                     new ConsumeCommand(1, List.of("group"), List.of(new QueueChange(QUEUE, new Acked(first, count)))));
         }
-        AppliedProgress restarted = new AppliedProgress(store, topicId -> true, readable(0, 3_000_000));
+        AppliedProgress restarted = progressOf(store, topicId -> true, readable(0, 3_000_000));
         assertThat(restarted.copyOf(QUEUE)).isEqualTo(applied.copyOf(QUEUE));
         assertThat(only(restarted.group("group")).lag()).isEqualTo(1);
 
         apply(restarted, store, new ConsumeCommand(1, List.of(), List.of(new QueueChange(QUEUE, new Acked(0, 1)))));
 
         assertThat(store.map(StateStore.Family.PROGRESS)).hasSize(1);
-        assertThat(only(new AppliedProgress(store, topicId -> true, readable(0, 3_000_000)).group("group"))
+        assertThat(only(progressOf(store, topicId -> true, readable(0, 3_000_000))
+                                .group("group"))
                         .base())
                 .isEqualTo(3_000_000);
     }
@@ -167,7 +169,7 @@ class AppliedProgressTest {
     @Test
     void whatNobodyFinishedCountsAsUnreadOnceTheGroupPassesIt() {
         MapStore store = new MapStore();
-        AppliedProgress applied = new AppliedProgress(store, topicId -> true, readable(20, 20));
+        AppliedProgress applied = progressOf(store, topicId -> true, readable(20, 20));
         apply(
                 applied,
                 store,
@@ -185,7 +187,7 @@ class AppliedProgressTest {
     @Test
     void aGroupThatPullsHasReadWhatItCommitted() {
         MapStore store = new MapStore();
-        AppliedProgress applied = new AppliedProgress(store, topicId -> true, readable(50, 100));
+        AppliedProgress applied = progressOf(store, topicId -> true, readable(50, 100));
         apply(applied, store, new ConsumeCommand(1, List.of(), List.of(new QueueChange(QUEUE, new PullCommitted(30)))));
 
         assertThat(only(applied.group("group"))).satisfies(queue -> {
@@ -209,7 +211,7 @@ class AppliedProgressTest {
     @Test
     void aDeletedTopicTakesItsProgressAlong() {
         MapStore store = new MapStore();
-        AppliedProgress applied = new AppliedProgress(store, topicId -> true, readable(0, 0));
+        AppliedProgress applied = progressOf(store, topicId -> true, readable(0, 0));
         apply(applied, store, new ConsumeCommand(1, List.of(), List.of(new QueueChange(QUEUE, new Acked(3, 2)))));
 
         StateStore.Batch batch = store.newBatch();
@@ -227,7 +229,7 @@ class AppliedProgressTest {
         Random random = new Random(seed);
         List<ConsumeCommand> log = new ArrayList<>();
         MapStore store = new MapStore();
-        AppliedProgress applied = new AppliedProgress(store, topicId -> true, readable(0, 0));
+        AppliedProgress applied = progressOf(store, topicId -> true, readable(0, 0));
         Map<QueueRef, QueueProgress> ahead =
                 new java.util.TreeMap<>(java.util.Comparator.comparing(QueueRef::toString));
 
@@ -236,12 +238,12 @@ class AppliedProgressTest {
             log.add(command);
             apply(applied, store, command);
             if (random.nextInt(20) == 0) {
-                applied = new AppliedProgress(store, topicId -> true, readable(0, 0));
+                applied = progressOf(store, topicId -> true, readable(0, 0));
             }
         }
 
         MapStore replayed = new MapStore();
-        AppliedProgress follower = new AppliedProgress(replayed, topicId -> true, readable(0, 0));
+        AppliedProgress follower = progressOf(replayed, topicId -> true, readable(0, 0));
         log.forEach(command -> apply(follower, replayed, command));
         assertThat(store.dump()).isEqualTo(replayed.dump());
         for (Map.Entry<QueueRef, QueueProgress> queue : ahead.entrySet()) {
@@ -294,5 +296,9 @@ class AppliedProgressTest {
         applied.apply(ConsumeCommand.decode(command.encode()), command.timestampMillis());
         applied.index(batch);
         store.write(batch, store.appliedIndex() + 1);
+    }
+
+    private static AppliedProgress progressOf(StateStore store, IntPredicate topicExists, QueueEnds ends) {
+        return new AppliedProgress(store, topicExists, topicId -> true, ends, () -> true);
     }
 }

@@ -45,8 +45,8 @@ final class DeleteGroupTest {
         read(leader, "readers");
         assertThat(rows(Family.PROGRESS)).isEqualTo(2);
 
-        leader.commit(new DeleteGroup(3, "readers", 77));
-        leader.commit(new DeleteGroup(3, "nobody", 99));
+        leader.commit(new DeleteGroup(3, "readers", 77, 0));
+        leader.commit(new DeleteGroup(3, "nobody", 99, 0));
 
         assertThat(leader.progress.groups()).isEmpty();
         assertThat(rows(Family.PROGRESS) + rows(Family.GROUPS)).isZero();
@@ -107,7 +107,7 @@ final class DeleteGroupTest {
         assertThat(restarted.progress.keptFilters("readers", 1)).containsExactly(dear);
         restarted.commit(new DeleteTopic(11, "u"));
         assertThat(restarted.progress.keptFilters("readers", 2)).isEmpty();
-        restarted.commit(new DeleteGroup(12, "readers", 77));
+        restarted.commit(new DeleteGroup(12, "readers", 77, 0));
         assertThat(restarted.progress.keptFilters("readers", 1)).isEmpty();
         assertThat(new LeaderUnderTest(restarted.store).progress.keptFilters("readers", 1))
                 .isEmpty();
@@ -140,7 +140,7 @@ final class DeleteGroupTest {
 
     @Test
     void commandComesBackFromItsBytes() {
-        DeleteGroup command = new DeleteGroup(3, "Leser-ü", 1L << 40);
+        DeleteGroup command = new DeleteGroup(3, "Leser-ü", 1L << 40, 0);
 
         assertThat(DeleteGroup.decode(command.encode())).isEqualTo(command);
         assertThatThrownBy(() -> DeleteGroup.decode(ByteBuffer.allocate(18)))

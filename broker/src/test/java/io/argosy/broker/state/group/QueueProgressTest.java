@@ -40,7 +40,7 @@ class QueueProgressTest {
         progress.ack(1, 100);
 
         assertThat(progress.base()).isZero();
-        assertThat(progress.acked().countAboveBase()).isEqualTo(99);
+        assertThat(progress.acked().count(0, Long.MAX_VALUE)).isEqualTo(99);
         assertThat(progress.next()).isEqualTo(100);
     }
 
@@ -100,7 +100,7 @@ class QueueProgressTest {
             assertThat(progress.isAcked(probe)).isEqualTo(naive.isAcked(probe));
             assertThat(progress.lease(probe).isPresent()).isEqualTo(naive.leases.containsKey(probe));
         }
-        assertThat(progress.acked().countAboveBase()).isEqualTo(naive.acked.size());
+        assertThat(progress.acked().count(0, Long.MAX_VALUE)).isEqualTo(naive.acked.size());
         assertThat(progress.leases().keySet()).isEqualTo(naive.leases.keySet());
         assertThat(new QueueProgress(progress)).isEqualTo(progress);
     }

@@ -11,6 +11,7 @@ import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.pending.WaitingMessages;
 import io.argosy.broker.state.store.BrokerStateMachine;
 import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.store.PendingWrites;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.topic.TopicTable;
@@ -26,9 +27,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -195,13 +194,10 @@ class IndexBufferTest {
     /** One entry closes queue 5 and then queue 2. Returns the stored rows after each of the entries that follow. */
     private static List<List<String>> journalsAfterClosingTwoQueues(IndexBuffer.Limits limits, boolean restarts) {
         StateStore store = new InMemoryStateStore();
-        BiConsumer<byte[], byte @Nullable []> writes = (key, value) -> {
+        PendingWrites writes = new PendingWrites(Family.QUEUE_INDEX);
+        Runnable flush = () -> {
             try (StateStore.Batch batch = store.newBatch()) {
-                if (value == null) {
-                    batch.delete(Family.QUEUE_INDEX, key);
-                } else {
-                    batch.put(Family.QUEUE_INDEX, key, value);
-                }
+                writes.drainTo(batch);
                 store.write(batch, store.appliedIndex() + 1);
             }
         };
@@ -212,6 +208,7 @@ class IndexBufferTest {
         buffer.endEntry(1, 1);
         buffer.close(1, 5, 2);
         buffer.close(1, 2, 2);
+        flush.run();
         if (restarts) {
             buffer = new IndexBuffer(store, topicId -> true, limits, writes);
         }
@@ -219,6 +216,7 @@ class IndexBufferTest {
         for (int logIndex = 3; logIndex < 10; logIndex++) {
             buffer.append(1, 10 + logIndex, 0, run);
             buffer.endEntry(1, logIndex);
+            flush.run();
             journals.add(Replica.rowsOf(store));
         }
         return journals;

@@ -246,7 +246,7 @@ class ChangedSettingsTest {
         assertThat(other.state.progress().isOnlyCopied("g")).isTrue();
         assertThat(one.state.progress().isOnlyCopied("g")).isFalse();
 
-        other.apply(new DeleteGroup(NOW, "g", 1));
+        other.apply(new DeleteGroup(NOW, "g", 1, 0));
         assertThat(other.takeFrom(one)).isZero();
 
         one.attempts("g", 4, 20);

@@ -10,6 +10,7 @@ import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.Stage;
 import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.command.WhenFull;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore.Family;
@@ -127,7 +128,7 @@ class TopicTableTest {
 
     @Test
     void settingsChangeAndSurviveARestart() {
-        leader.commit(new CreateTopic(1, "strict", 2, HOUR, WhenFull.REFUSE));
+        leader.commit(new CreateTopic(1, "strict", 2, HOUR, WhenFull.REFUSE, TopicType.NORMAL));
         create("usual", 1);
         TopicSettings longer = new TopicSettings(Optional.empty(), Optional.of(HOUR.multipliedBy(9)));
 
