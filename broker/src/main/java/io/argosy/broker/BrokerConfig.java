@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -179,10 +180,8 @@ public record BrokerConfig(
 
     /** Returns a peer's address unresolved, so that its host name is resolved again for each connection. */
     private InetSocketAddress peerAddress(Integer id) {
-        ReplicaAddresses addresses = replicas.get(id);
-        HostPort address = peerAddressOverrides.containsKey(id)
-                ? peerAddressOverrides.get(id)
-                : addresses == null ? listen.peer() : addresses.peer();
+        HostPort address = peerAddressOverrides.getOrDefault(
+                id, Objects.requireNonNull(replicas.get(id)).peer());
         return InetSocketAddress.createUnresolved(address.host(), address.port());
     }
 }

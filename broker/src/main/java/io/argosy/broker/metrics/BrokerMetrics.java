@@ -40,6 +40,7 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
 
 /** Registers the metrics of one broker. Gauges are evaluated only during a scrape. */
 public final class BrokerMetrics {
@@ -192,38 +193,33 @@ public final class BrokerMetrics {
                     Tags.of("role", role.name().toLowerCase(Locale.ROOT)),
                     () -> status.get().role() == role ? 1 : 0);
         }
-        gauge(
-                "argosy.raft.leader",
-                "1 if this replica leads",
-                () -> status.get().leading() ? 1 : 0);
+        gauge("argosy.raft.leader", "1 if this replica leads", status, now -> now.leading() ? 1 : 0);
         gauge(
                 "argosy.raft.leader.known",
                 "1 if this replica knows the leader",
-                () -> status.get().leader().isPresent() ? 1 : 0);
-        gauge("argosy.raft.term", "Current term", () -> status.get().term());
-        gauge(
-                "argosy.raft.first.index",
-                "First index of the log",
-                () -> status.get().firstIndex());
-        gauge(
-                "argosy.raft.last.index",
-                "Last index of the log",
-                () -> status.get().lastIndex());
-        gauge("argosy.raft.commit.index", "Commit index", () -> status.get().commitIndex());
-        gauge("argosy.raft.applied.index", "Applied index", () -> status.get().appliedIndex());
-        gauge("argosy.log.bytes", "Size of the log on disk", () -> status.get().logBytes());
+                status,
+                now -> now.leader().isPresent() ? 1 : 0);
+        gauge("argosy.raft.term", "Current term", status, RaftStatus::term);
+        gauge("argosy.raft.first.index", "First index of the log", status, RaftStatus::firstIndex);
+        gauge("argosy.raft.last.index", "Last index of the log", status, RaftStatus::lastIndex);
+        gauge("argosy.raft.commit.index", "Commit index", status, RaftStatus::commitIndex);
+        gauge("argosy.raft.applied.index", "Applied index", status, RaftStatus::appliedIndex);
+        gauge("argosy.log.bytes", "Size of the log on disk", status, RaftStatus::logBytes);
         gauge(
                 "argosy.log.damaged.ranges",
                 "Ranges of entries that fail their checksum",
-                () -> status.get().damage().size());
+                status,
+                now -> now.damage().size());
         gauge(
                 "argosy.log.disk.slow",
                 "1 while a write or fsync takes longer than an election timeout",
-                () -> status.get().diskSlow() ? 1 : 0);
+                status,
+                now -> now.diskSlow() ? 1 : 0);
         gauge(
                 "argosy.log.disk.full",
                 "1 while new entries have no room: the disk is full, or the log as large as it may be",
-                () -> status.get().diskFull() ? 1 : 0);
+                status,
+                now -> now.diskFull() ? 1 : 0);
         return new PeerMetrics(registry, status, peers, nanoClock);
     }
 
@@ -254,10 +250,7 @@ public final class BrokerMetrics {
 
     /** Registers the metrics of the scrubber, which verifies all stored files. */
     public void scrub(Supplier<ScrubStatus> status) {
-        gauge(
-                "argosy.scrub.running",
-                "1 while all files at rest are being read",
-                () -> status.get().running() ? 1 : 0);
+        gauge("argosy.scrub.running", "1 while all files at rest are being read", status, now -> now.running() ? 1 : 0);
         gauge(
                 "argosy.scrub.progress.ratio",
                 "How much of them the reading under way, or the last one, has read",
@@ -279,7 +272,8 @@ public final class BrokerMetrics {
         gauge(
                 "argosy.scrub.open",
                 "Places that are damaged now",
-                () -> status.get().open().size());
+                status,
+                now -> now.open().size());
     }
 
     /** Registers the gauge for the free space on the data directory's file system. */
@@ -361,6 +355,10 @@ public final class BrokerMetrics {
     /** Registers a gauge that is evaluated on each scrape. */
     public void gauge(String name, String description, DoubleSupplier value) {
         gauge(name, description, Tags.empty(), value);
+    }
+
+    private <S> void gauge(String name, String description, Supplier<S> source, ToDoubleFunction<S> value) {
+        gauge(name, description, () -> value.applyAsDouble(source.get()));
     }
 
     private void gauge(String name, String description, Tags tags, DoubleSupplier value) {

@@ -8,7 +8,6 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -71,9 +70,7 @@ final class PeerMetrics implements Runnable {
                 known.remove();
             }
         }
-        Set<ReplicaId> news = new HashSet<>(peers);
-        news.removeAll(shown.keySet());
-        news.forEach(peer -> shown.put(peer, begin(peer)));
+        peers.forEach(peer -> shown.computeIfAbsent(peer, this::begin));
     }
 
     private List<Gauge> begin(ReplicaId peer) {

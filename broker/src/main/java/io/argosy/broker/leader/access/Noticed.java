@@ -165,20 +165,15 @@ public final class Noticed {
         synchronized (seen) {
             count = seen.computeIfAbsent(kind, first -> new Seen()).add(new Note(who, action + ' ' + resource), now);
         }
+        ChangeNote.Builder note = ChangeNote.newBuilder().setKind(kind).setBy(by);
         if (count == FULL) {
-            notes.accept(ChangeNote.newBuilder()
-                    .setKind(kind)
-                    .setBy(by)
-                    .setAction("leave out notes")
+            notes.accept(note.setAction("leave out notes")
                     .setDetails("there were " + MAX
                             + " of this kind within the hour at this broker: this one and others are not"
                             + " noted until the first of them are an hour old")
                     .build());
         } else if (count > 0) {
-            notes.accept(ChangeNote.newBuilder()
-                    .setKind(kind)
-                    .setBy(by)
-                    .setAction(action)
+            notes.accept(note.setAction(action)
                     .setResource(resource)
                     .setDetails(
                             count < MAX_OF_ONE

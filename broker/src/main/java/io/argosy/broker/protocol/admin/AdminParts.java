@@ -2,12 +2,14 @@ package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.leader.Leading;
 import io.argosy.broker.leader.access.ClientRights;
+import io.argosy.broker.leader.consume.Consuming;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.timer.AskedTransactions;
 import io.argosy.broker.log.search.Life;
 import io.argosy.broker.log.search.MessageSearch;
 import io.argosy.broker.log.search.Query;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.ReloadRequest;
 import io.argosy.proto.v1.ReloadResponse;
@@ -68,5 +70,13 @@ public record AdminParts(
          * @param group the only consumer group to include, or empty for all groups
          */
         Life life(String id, String group);
+    }
+
+    TopicTable topics() {
+        return state.topics();
+    }
+
+    Consuming consuming() {
+        return leading.consuming();
     }
 }

@@ -104,7 +104,7 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
             describeSettled(request, call);
         } else {
             // A consumer receives its first messages shortly before its group is written to the log.
-            parts.leading().consuming().whenSettled(Context.current().wrap(() -> describeSettled(request, call)));
+            parts.consuming().whenSettled(Context.current().wrap(() -> describeSettled(request, call)));
         }
     }
 
@@ -135,13 +135,12 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
                 .addAllConflicts(remoting.conflicts(request.getName()))
                 .setCanComeBack(call.canBeUndone());
         mode.ifPresent(response::setRemotingMode);
-        ContentRights rights =
-                new ContentRights(Operator.current(), parts.state().topics());
+        ContentRights rights = new ContentRights(Operator.current(), parts.topics());
         CompletableFuture<List<FailingMessage>> failing = new FailingMessages(
-                        parts.leading().consuming().queueMessages(), this::topicName, rights)
+                        parts.consuming().queueMessages(), this::topicName, rights)
                 .of(parts.state().progress().failing(request.getName(), FAILING_OF_QUEUE_MAX));
         response.addAllFailures(
-                new GroupFailures(parts.state().progress(), parts.state().topics()).of(request.getName(), rights));
+                new GroupFailures(parts.state().progress(), parts.topics()).of(request.getName(), rights));
         for (QueueView queue : found.get().queues()) {
             response.addQueues(GroupQueueInfo.newBuilder()
                     .setTopic(topicName(queue.topicId()))
@@ -157,7 +156,7 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
                     .setLag(queue.lag())
                     .setDeletedUnread(queue.deletedUnread()));
         }
-        parts.leading().consuming().absentFilters(request.getName(), absent -> {
+        parts.consuming().absentFilters(request.getName(), absent -> {
             for (AbsentFilter filter : absent) {
                 response.addAbsentFilters(io.argosy.proto.v1.AbsentFilter.newBuilder()
                         .setTopic(filter.topic())
@@ -185,11 +184,8 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
     void dropFilter(DropFilterRequest request, OperatorCall<DropFilterResponse> call) {
         String group = request.getGroup();
         String expression = request.getExpression().strip();
-        int topicId = parts.state()
-                .topics()
-                .topic(request.getTopic())
-                .map(TopicView::topicId)
-                .orElse(0);
+        int topicId =
+                parts.topics().topic(request.getTopic()).map(TopicView::topicId).orElse(0);
         List<KeptFilter> found = parts.state().progress().keptFilters(group, topicId).stream()
                 .filter(kept -> kept.expression().strip().equals(expression))
                 .toList();
@@ -217,7 +213,7 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
     }
 
     private String topicName(int topicId) {
-        return parts.state().topics().topic(topicId).map(TopicView::name).orElse("(deleted, id " + topicId + ")");
+        return parts.topics().topic(topicId).map(TopicView::name).orElse("(deleted, id " + topicId + ")");
     }
 
     void deleteGroup(DeleteGroupRequest request, OperatorCall<DeleteGroupResponse> call) {
@@ -239,8 +235,7 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
             return;
         }
         long untilMillis = call.deletedUntil(request.getForGood(), clock.millis());
-        parts.leading()
-                .consuming()
+        parts.consuming()
                 .deleteGroup(
                         name,
                         untilMillis,
@@ -268,7 +263,7 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
 
     void forgetTopic(ForgetTopicRequest request, OperatorCall<ForgetTopicResponse> call) {
         // The group may have just started consuming, so wait for its pending writes.
-        parts.leading().consuming().whenSettled(() -> forgetSettled(request.getGroup(), request.getTopic(), call));
+        parts.consuming().whenSettled(() -> forgetSettled(request.getGroup(), request.getTopic(), call));
     }
 
     private void forgetSettled(String group, String topic, OperatorCall<ForgetTopicResponse> call) {
@@ -277,8 +272,7 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
             call.end(noSuchGroup(group));
             return;
         }
-        Optional<Integer> topicId = parts.state()
-                .topics()
+        Optional<Integer> topicId = parts.topics()
                 .topic(topic)
                 .map(TopicView::topicId)
                 .filter(id -> found.get().queues().stream().anyMatch(queue -> queue.topicId() == id));
@@ -298,8 +292,7 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
         }
         log.info("removing a topic from a consumer group group={} topic={}", group, topic);
         parts.leading().remotingGroups().forget(group, id -> id == topicId.get());
-        parts.leading()
-                .consuming()
+        parts.consuming()
                 .forgetTopic(
                         group,
                         topicId.get(),
@@ -338,11 +331,11 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
     private List<GroupFilter> filters(GroupView group) {
         // Broadcasting consumers have no stored offsets.
         Stream<Integer> subscribed = parts.leading().remotingGroups().topics(group.name()).stream()
-                .flatMap(name -> parts.state().topics().topic(name).stream())
+                .flatMap(name -> parts.topics().topic(name).stream())
                 .map(TopicView::topicId);
         return Stream.concat(group.queues().stream().map(QueueView::topicId), subscribed)
                 .distinct()
-                .flatMap(id -> parts.state().topics().topic(id).stream())
+                .flatMap(id -> parts.topics().topic(id).stream())
                 .flatMap(topic -> shownFilters(group.name(), topic.name()))
                 .sorted(Comparator.comparing(GroupFilter::getTopic).thenComparing(GroupFilter::getExpression))
                 .toList();

@@ -61,8 +61,7 @@ record DeletedCommands(AdminParts parts, InstantSource clock) {
     }
 
     private Stream<DeletedInfo> topics(ListDeletedRequest request, Operator operator) {
-        return parts.state()
-                .topics()
+        return parts.topics()
                 .deleted()
                 .filter(topic -> isAsked(request, topic.topicId(), topic.name()) && operator.seesTopic(topic.name()))
                 .sorted(Comparator.comparingInt(TopicView::topicId))
@@ -86,7 +85,7 @@ record DeletedCommands(AdminParts parts, InstantSource clock) {
                         .setId(group.groupId())
                         .setUntilMillis(group.untilMillis())
                         .addAllProgress(group.topicIds().stream()
-                                .flatMap(id -> parts.state().topics().topic(id).stream())
+                                .flatMap(id -> parts.topics().topic(id).stream())
                                 .map(TopicView::name)
                                 .filter(operator::seesTopic)
                                 .toList())
@@ -94,8 +93,7 @@ record DeletedCommands(AdminParts parts, InstantSource clock) {
     }
 
     private Optional<TopicView> deletedTopic(int id, String name) {
-        return parts.state()
-                .topics()
+        return parts.topics()
                 .stored(id)
                 .filter(topic -> topic.isDeleted() && topic.name().equals(name));
     }
@@ -107,8 +105,8 @@ record DeletedCommands(AdminParts parts, InstantSource clock) {
         }
         Optional<TopicView> deleted = deletedTopic(request.getId(), request.getName());
         if (deleted.isEmpty()) {
-            AdminStatus status = unlessBack(
-                    TOPIC, request, parts.state().topics().topic(name).map(TopicView::topicId));
+            AdminStatus status =
+                    unlessBack(TOPIC, request, parts.topics().topic(name).map(TopicView::topicId));
             call.answer(
                     status.equals(AdminAnswers.OK)
                             ? withTransactions(request.getId())
@@ -158,11 +156,10 @@ record DeletedCommands(AdminParts parts, InstantSource clock) {
      */
     private SortedMap<String, SortedSet<String>> withOtherOffsets(TopicView old, UndeleteRequest request) {
         String name = newName(request);
-        Optional<TopicView> now = parts.state().topics().topic(name);
+        Optional<TopicView> now = parts.topics().topic(name);
         List<TopicView> others = Stream.concat(
                         now.stream(),
-                        parts.state()
-                                .topics()
+                        parts.topics()
                                 .deleted()
                                 .filter(other -> other.name().equals(name)
                                         && (!name.equals(old.name())
@@ -207,8 +204,7 @@ record DeletedCommands(AdminParts parts, InstantSource clock) {
                 call.end(AdminAnswers.OK);
                 return;
             }
-            parts.leading()
-                    .consuming()
+            parts.consuming()
                     .undeleteGroup(
                             request.getId(),
                             name,

@@ -60,8 +60,7 @@ record Figures(AdminParts parts) {
             done += progress.done();
             deletedUnread += progress.deletedUnread();
             oldestMillis = TopicProgress.earlier(oldestMillis, progress.oldestMillis());
-            parts.state()
-                    .topics()
+            parts.topics()
                     .topic(progress.topicId())
                     .ifPresent(topic ->
                             figures.addTopics(topic.name()).addByTopic(inTopic(name, topic, progress, reading)));
@@ -81,7 +80,7 @@ record Figures(AdminParts parts) {
     private GroupTopicFigures inTopic(
             String group, TopicView topic, TopicProgress progress, Optional<GroupReading> reading) {
         Optional<Outage.Waiting> waiting =
-                parts.leading().consuming().waiting(group, topic.topicId()).filter(any -> progress.lag() > 0);
+                parts.consuming().waiting(group, topic.topicId()).filter(any -> progress.lag() > 0);
         return GroupTopicFigures.newBuilder()
                 .setTopic(topic.name())
                 .setLag(progress.lag())
@@ -95,9 +94,7 @@ record Figures(AdminParts parts) {
                 .setDeletedUnread(progress.deletedUnread())
                 .setFailing(parts.state().progress().countFailing(group, topic.topicId()))
                 .setAbsentFilters(
-                        progress.lag() > progress.inFlight()
-                                ? parts.leading().consuming().countAbsentFilters(group, topic)
-                                : 0)
+                        progress.lag() > progress.inFlight() ? parts.consuming().countAbsentFilters(group, topic) : 0)
                 .build();
     }
 
@@ -114,8 +111,7 @@ record Figures(AdminParts parts) {
     }
 
     private long deadLetters(String group) {
-        return parts.state()
-                .topics()
+        return parts.topics()
                 .topic(ResourceNames.DEAD_LETTER_PREFIX + group)
                 .map(letters -> ofTopic(letters).getMessages())
                 .orElse(0L);

@@ -162,7 +162,7 @@ final class OperatorCalls {
                 groupIfNamed(ListClientsRequest::getGroup),
                 atLeader(new ClientCommands(parts.leading().clients())::list));
 
-        MessageCommands messages = new MessageCommands(parts.state().topics(), parts.messages(), changes.noticed());
+        MessageCommands messages = new MessageCommands(parts.topics(), parts.messages(), changes.noticed());
         unaudited(
                 AdminGrpc.getFindMessagesMethod(),
                 // A search condition also reveals message content, so it needs the subscribe permission.
@@ -416,8 +416,7 @@ final class OperatorCalls {
     private List<Right> ofHandle(String handle) {
         return RecallHandle.decode(handle)
                 .filter(known -> known.brokerGroup().equals(parts.groupName()))
-                .map(known -> parts.state()
-                        .topics()
+                .map(known -> parts.topics()
                         .stored(known.topicId())
                         .map(TopicView::name)
                         .map(OperatorCalls::toManage)

@@ -41,8 +41,7 @@ record RedriveCommands(AdminParts parts) {
     }
 
     private void listHere(ListDeadLettersRequest request, Filter filter, OperatorCall<ListDeadLettersResponse> call) {
-        parts.leading()
-                .consuming()
+        parts.consuming()
                 .listLetters(request.getGroup(), filter, request.getQueueId(), request.getFromOffset(), page -> {
                     if (!page.leading()) {
                         call.refuseWithoutLeader();
@@ -126,7 +125,7 @@ record RedriveCommands(AdminParts parts) {
         };
         if (request.getLettersCount() == 0) {
             int max = request.getMax() == 0 ? AT_ONCE_MAX : Math.min(request.getMax(), AT_ONCE_MAX);
-            parts.leading().consuming().redrive(request.getGroup(), filter, max, options, answer);
+            parts.consuming().redrive(request.getGroup(), filter, max, options, answer);
             return;
         }
         List<Letter> letters = request.getLettersList().stream()
@@ -138,7 +137,7 @@ record RedriveCommands(AdminParts parts) {
                         letter.getOriginOffset(),
                         letter.getMessageGroup()))
                 .toList();
-        parts.leading().consuming().redrive(request.getGroup(), letters, options, answer);
+        parts.consuming().redrive(request.getGroup(), letters, options, answer);
     }
 
     /** Validates the group name and parses the filter. Rejects the request and returns empty if either is invalid. */
@@ -162,8 +161,7 @@ record RedriveCommands(AdminParts parts) {
     }
 
     private void buryHere(BuryMessageRequest request, OperatorCall<BuryMessageResponse> call) {
-        Optional<String> ignored = parts.state()
-                .topics()
+        Optional<String> ignored = parts.topics()
                 .topic(request.getTopic())
                 .flatMap(topic -> parts.leading()
                         .offsetConsumers()
@@ -171,8 +169,7 @@ record RedriveCommands(AdminParts parts) {
         if (call.failsPrecondition(ignored)) {
             return;
         }
-        parts.leading()
-                .consuming()
+        parts.consuming()
                 .bury(request.getGroup(), request.getTopic(), request.getQueueId(), request.getOffset(), buried -> {
                     switch (buried.outcome()) {
                         case DONE -> {

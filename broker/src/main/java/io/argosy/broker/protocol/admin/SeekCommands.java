@@ -23,11 +23,11 @@ record SeekCommands(AdminParts parts) {
 
     void seek(SeekGroupRequest request, OperatorCall<SeekGroupResponse> call) {
         // The group may have just started consuming, so wait for its pending writes.
-        parts.leading().consuming().whenSettled(() -> seekSettled(request, call));
+        parts.consuming().whenSettled(() -> seekSettled(request, call));
     }
 
     private void seekSettled(SeekGroupRequest request, OperatorCall<SeekGroupResponse> call) {
-        Optional<TopicView> topic = parts.state().topics().topic(request.getTopic());
+        Optional<TopicView> topic = parts.topics().topic(request.getTopic());
         Optional<AdminStatus> problem = problem(request, topic);
         if (problem.isPresent() || topic.isEmpty()) {
             problem.ifPresent(call::end);

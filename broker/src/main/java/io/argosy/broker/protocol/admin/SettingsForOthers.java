@@ -18,7 +18,7 @@ final class SettingsForOthers {
 
     void list(ListChangedSettingsRequest request, OperatorCall<ListChangedSettingsResponse> call) {
         ChangedSettings settings =
-                new ChangedSettings(parts.state().topics(), parts.state().progress());
+                new ChangedSettings(parts.topics(), parts.state().progress());
         ListChangedSettingsResponse.Builder response = ListChangedSettingsResponse.newBuilder()
                 .setStatus(AdminAnswers.OK)
                 .setRevision(process + settings.revision());

@@ -25,7 +25,7 @@ final class StageCommands {
     StageCommands(AdminParts parts, InstantSource clock) {
         this.parts = parts;
         this.clock = clock;
-        this.stage = parts.state().topics().stages();
+        this.stage = parts.topics().stages();
         parts.state()
                 .machine()
                 .onApplied(entries ->

@@ -42,13 +42,12 @@ record TimerCommands(AdminParts parts, InstantSource clock) {
     }
 
     private void listHere(ListTimersRequest request, OperatorCall<ListTimersResponse> call) {
-        Optional<TopicView> topic = parts.state().topics().topic(request.getTopic());
+        Optional<TopicView> topic = parts.topics().topic(request.getTopic());
         if (!request.getTopic().isEmpty() && topic.isEmpty()) {
             call.end(TopicCommands.noSuchTopic(request.getTopic()));
             return;
         }
-        ContentRights rights =
-                new ContentRights(Operator.current(), parts.state().topics());
+        ContentRights rights = new ContentRights(Operator.current(), parts.topics());
         Predicate<WaitingMessage> ofTopic = topic.isPresent()
                 ? message -> topic.get().topicId() == message.topicId()
                 : message -> rights.sees(message.topicId())
@@ -78,7 +77,7 @@ record TimerCommands(AdminParts parts, InstantSource clock) {
 
     private TimerInfo info(WaitingMessage message, ContentRights rights) {
         TimerInfo.Builder info = TimerInfo.newBuilder()
-                .setTopic(parts.state().topics().nameOf(message.topicId()))
+                .setTopic(parts.topics().nameOf(message.topicId()))
                 .setDueMillis(message.dueMillis());
         WaitingContent content = WaitingContent.of(message, parts.leading().bodies());
         if (rights.reads(message.topicId())) {

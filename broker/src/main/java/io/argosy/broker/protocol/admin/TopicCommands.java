@@ -186,8 +186,7 @@ record TopicCommands(AdminParts parts, InstantSource clock) {
         Optional<String> problem = TopicLimits.problem(
                         settings.queueCount().orElse(TopicLimits.QUEUES_MIN),
                         retention.orElse(TopicLimits.RETENTION_MIN))
-                .or(() -> parts.state()
-                        .topics()
+                .or(() -> parts.topics()
                         .topic(request.getName())
                         .filter(topic -> settings.queueCount().orElse(Integer.MAX_VALUE) < topic.queueCount())
                         .map(topic -> "topic " + topic.name() + " has " + topic.queueCount()
@@ -215,7 +214,7 @@ record TopicCommands(AdminParts parts, InstantSource clock) {
     /** Counts the topic's messages that were stored before the given time. */
     private long storedBefore(String name, long millis) {
         QueueIndex queues = parts.state().queues();
-        return parts.state().topics().topic(name).stream()
+        return parts.topics().topic(name).stream()
                 .flatMapToLong(topic -> IntStream.range(0, topic.queueCount()).mapToLong(queueId -> {
                     long first = queues.minOffset(topic.topicId(), queueId);
                     return Math.max(0, queues.offsetAt(topic.topicId(), queueId, millis) - first);
@@ -254,7 +253,7 @@ record TopicCommands(AdminParts parts, InstantSource clock) {
 
     void listTopics(ListTopicsRequest request, OperatorCall<ListTopicsResponse> call) {
         Operator operator = Operator.current();
-        List<TopicView> after = parts.state().topics().all().stream()
+        List<TopicView> after = parts.topics().all().stream()
                 .filter(topic -> topic.name().compareTo(request.getAfter()) > 0)
                 .filter(topic -> operator.seesTopic(topic.name()))
                 .limit(AdminAnswers.page(request.getLimit()) + 1L)
@@ -276,7 +275,7 @@ record TopicCommands(AdminParts parts, InstantSource clock) {
     }
 
     void describeTopic(DescribeTopicRequest request, OperatorCall<DescribeTopicResponse> call) {
-        Optional<TopicView> found = parts.state().topics().topic(request.getName());
+        Optional<TopicView> found = parts.topics().topic(request.getName());
         if (found.isEmpty()) {
             call.end(noSuchTopic(request.getName()));
             return;

@@ -26,8 +26,7 @@ record TransactionCommands(AdminParts parts, InstantSource clock) {
         int limit = AdminAnswers.page(request.getLimit());
         long nowMillis = clock.millis();
         ListTransactionsResponse.Builder response = ListTransactionsResponse.newBuilder();
-        ContentRights rights =
-                new ContentRights(Operator.current(), parts.state().topics());
+        ContentRights rights = new ContentRights(Operator.current(), parts.topics());
         boolean[] more = {false};
         int[] looks = {0};
         parts.state().waiting().scanHalves(0, Long.MAX_VALUE, half -> {
@@ -69,7 +68,7 @@ record TransactionCommands(AdminParts parts, InstantSource clock) {
         WaitingContent content = WaitingContent.of(half, parts.leading().bodies());
         long ageMillis = Math.max(0, nowMillis - half.dueMillis());
         return TransactionInfo.newBuilder()
-                .setTopic(parts.state().topics().nameOf(half.topicId()))
+                .setTopic(parts.topics().nameOf(half.topicId()))
                 .setMessageId(content.label())
                 .addAllKeys(rights.reads(half.topicId()) ? content.keys() : List.of())
                 .setAgeMillis(ageMillis)

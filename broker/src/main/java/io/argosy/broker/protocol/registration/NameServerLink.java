@@ -13,6 +13,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.net.InetSocketAddress;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -116,7 +117,7 @@ final class NameServerLink {
     }
 
     /** One connection attempt and the stream that it opens. */
-    private final class Attempt {
+    private final class Attempt implements StreamObserver<RegistrationAck> {
 
         private final ManagedChannel channel;
         private Optional<StreamObserver<RegistrationUpdate>> stream = Optional.empty();
@@ -130,7 +131,7 @@ final class NameServerLink {
 
         void open() {
             if (current()) {
-                stream = Optional.of(RegistrationGrpc.newStub(channel).register(new Answers(this)));
+                stream = Optional.of(RegistrationGrpc.newStub(channel).register(this));
                 tellEverything();
             }
         }
@@ -193,12 +194,8 @@ final class NameServerLink {
 
         void broken(Throwable failure) {
             if (current()) {
-                trouble(
-                        Standing.UNREACHABLE,
-                        Status.fromThrowable(failure).getCode() + " "
-                                + Optional.ofNullable(
-                                                Status.fromThrowable(failure).getDescription())
-                                        .orElse(""));
+                Status status = Status.fromThrowable(failure);
+                trouble(Standing.UNREACHABLE, status.getCode() + " " + Objects.toString(status.getDescription(), ""));
                 end();
                 attempt = Optional.empty();
             }
@@ -206,6 +203,23 @@ final class NameServerLink {
 
         void end() {
             channel.shutdownNow();
+        }
+
+        @Override
+        public void onNext(RegistrationAck ack) {
+            thread.execute(() -> answered(ack));
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            thread.execute(() -> broken(failure));
+        }
+
+        @Override
+        public void onCompleted() {
+            onError(Status.UNAVAILABLE
+                    .withDescription("name server is stopping")
+                    .asRuntimeException());
         }
 
         private boolean current() {
@@ -232,33 +246,6 @@ final class NameServerLink {
                 state = new NameServerState(address, standing, what);
                 log.warn("not registered with name server address={} reason={}", address, what);
             }
-        }
-    }
-
-    /** Passes responses from network threads to the registrar thread. */
-    private final class Answers implements StreamObserver<RegistrationAck> {
-
-        private final Attempt owner;
-
-        Answers(Attempt owner) {
-            this.owner = owner;
-        }
-
-        @Override
-        public void onNext(RegistrationAck ack) {
-            thread.execute(() -> owner.answered(ack));
-        }
-
-        @Override
-        public void onError(Throwable failure) {
-            thread.execute(() -> owner.broken(failure));
-        }
-
-        @Override
-        public void onCompleted() {
-            thread.execute(() -> owner.broken(Status.UNAVAILABLE
-                    .withDescription("name server is stopping")
-                    .asRuntimeException()));
         }
     }
 }
