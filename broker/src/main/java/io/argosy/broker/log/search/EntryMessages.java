@@ -29,9 +29,6 @@ import java.util.function.Supplier;
  */
 record EntryMessages(Topics topics) {
 
-    /** The release condition of messages that are enqueued immediately: none. */
-    private static final IntFunction<Optional<Until>> NOT_HELD = ordinal -> Optional.empty();
-
     /**
      * Passes the entry's matching messages to {@code found}, in order. It does not check whether they were actually
      * enqueued.
@@ -42,23 +39,38 @@ record EntryMessages(Topics topics) {
         }
         ByteBuffer payload = entry.payload();
         switch (Command.kindOf(payload)) {
-            case PUBLISH -> single(entry, PublishBatch.of(payload), Optional.empty(), NOT_HELD, wanted, found);
+            case PUBLISH ->
+                single(entry, PublishBatch.of(payload), Optional.empty(), none -> Optional.empty(), wanted, found);
             case PUBLISH_COMPACT ->
-                compact(entry, CompactBatch.of(payload), 0, Optional::empty, NOT_HELD, wanted, found);
+                compact(entry, CompactBatch.of(payload), 0, Optional::empty, none -> Optional.empty(), wanted, found);
             case PUBLISH_MULTI -> {
                 int firstOrdinal = 0;
                 for (CompactBatch batch : PublishMulti.decode(payload).batches()) {
-                    compact(entry, batch, firstOrdinal, Optional::empty, NOT_HELD, wanted, found);
+                    compact(entry, batch, firstOrdinal, Optional::empty, none -> Optional.empty(), wanted, found);
                     firstOrdinal += batch.count();
                 }
             }
             case HOLD_COMPACT -> {
                 HoldCompact hold = HoldCompact.decode(payload);
-                compact(entry, hold.batch(), 0, Optional::empty, i -> Optional.of(hold.until(i)), wanted, found);
+                compact(
+                        entry,
+                        hold.batch(),
+                        0,
+                        Optional::empty,
+                        ordinal -> Optional.of(hold.until(ordinal)),
+                        wanted,
+                        found);
             }
             case RELEASE_COMPACT -> {
                 ReleaseCompact release = ReleaseCompact.decode(payload);
-                compact(entry, release.batch(), 0, () -> Optional.of(release.cause()), NOT_HELD, wanted, found);
+                compact(
+                        entry,
+                        release.batch(),
+                        0,
+                        () -> Optional.of(release.cause()),
+                        none -> Optional.empty(),
+                        wanted,
+                        found);
             }
             case HOLD -> {
                 Hold hold = Hold.decode(payload);
@@ -66,13 +78,19 @@ record EntryMessages(Topics topics) {
                         entry,
                         hold.messages(),
                         Optional.empty(),
-                        i -> Optional.of(hold.untils().get(i)),
+                        ordinal -> Optional.of(hold.untils().get(ordinal)),
                         wanted,
                         found);
             }
             case RELEASE -> {
                 Release release = Release.decode(payload);
-                single(entry, release.messages(), Optional.of(release.cause()), NOT_HELD, wanted, found);
+                single(
+                        entry,
+                        release.messages(),
+                        Optional.of(release.cause()),
+                        none -> Optional.empty(),
+                        wanted,
+                        found);
             }
             default -> {
                 // Other commands contain no messages.
