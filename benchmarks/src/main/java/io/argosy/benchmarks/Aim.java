@@ -58,23 +58,8 @@ record Aim(
         aims.add(atLeast("drain-2m", "argosy", "kafka", 1));
         aims.add(atMost("failover", "argosy", "kafka", "gapMedianMillis", 1 / 40.0));
         aims.add(atMost("failover", "argosy", "rocketmq", "gapMedianMillis", 1 / 40.0));
-        aims.add(new Aim(
-                "many-50000",
-                "50,000 queues / 8 queues, rate at 20,000/s",
-                List.of("argosy"),
-                true,
-                0.95,
-                medians -> divide(
-                        medians.of("many-50000", "argosy", "messagesPerSecond"),
-                        medians.of("many-8", "argosy", "messagesPerSecond"))));
-        aims.add(new Aim(
-                "many-50000",
-                "50,000 queues / 8 queues, p99 at 20,000/s",
-                List.of("argosy"),
-                false,
-                1.2,
-                medians -> divide(
-                        medians.of("many-50000", "argosy", "p99Micros"), medians.of("many-8", "argosy", "p99Micros"))));
+        aims.add(manyQueues("rate", true, 0.95, "messagesPerSecond"));
+        aims.add(manyQueues("p99", false, 1.2, "p99Micros"));
         aims.add(own("many-1m", "restart, ms", false, 30_000, "restartMillis"));
         aims.add(own("many-1m", "memory of a replica, MiB", false, 2048, "residentMaxMiB"));
         aims.add(own("mixed", "publish p99 beside the drain / without", false, 1.5, "p99Ratio"));
@@ -124,23 +109,20 @@ record Aim(
 
     /** Returns a target for the minimum ratio between two message rates. */
     private static Aim atLeast(String row, String ours, String theirs, double bound) {
-        return new Aim(
-                row,
-                ours + " / " + theirs,
-                List.of(ours, theirs),
-                true,
-                bound,
-                ratio(row, ours, theirs, "messagesPerSecond"));
+        String text = ours + " / " + theirs;
+        return new Aim(row, text, List.of(ours, theirs), true, bound, ratio(row, ours, theirs, "messagesPerSecond"));
     }
 
     private static Aim atMost(String row, String ours, String theirs, String figure, double bound) {
-        return new Aim(
-                row,
-                ours + " / " + theirs + ", " + figure,
-                List.of(ours, theirs),
-                false,
-                bound,
-                ratio(row, ours, theirs, figure));
+        String text = ours + " / " + theirs + ", " + figure;
+        return new Aim(row, text, List.of(ours, theirs), false, bound, ratio(row, ours, theirs, figure));
+    }
+
+    private static Aim manyQueues(String label, boolean atLeast, double bound, String figure) {
+        Function<Medians, OptionalDouble> ratio =
+                medians -> divide(medians.of("many-50000", "argosy", figure), medians.of("many-8", "argosy", figure));
+        String text = "50,000 queues / 8 queues, " + label + " at 20,000/s";
+        return new Aim("many-50000", text, List.of("argosy"), atLeast, bound, ratio);
     }
 
     /**

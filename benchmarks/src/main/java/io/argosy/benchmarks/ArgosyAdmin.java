@@ -58,13 +58,13 @@ public final class ArgosyAdmin implements AutoCloseable {
     }
 
     void createTopic(String topic, int queues, TopicType type) throws Exception {
-        require(AdminGrpc.newBlockingStub(connected())
-                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                .createTopic(CreateTopicRequest.newBuilder()
-                        .setName(topic)
-                        .setQueueCount(queues)
-                        .setType(type)
-                        .build())
+        createTopic(connected(), topic, queues, type);
+    }
+
+    private static void createTopic(ManagedChannel leader, String topic, int queues, TopicType type) {
+        CreateTopicRequest.Builder request = CreateTopicRequest.newBuilder().setName(topic);
+        require(stub(leader)
+                .createTopic(request.setQueueCount(queues).setType(type).build())
                 .getStatus());
     }
 
@@ -73,25 +73,18 @@ public final class ArgosyAdmin implements AutoCloseable {
      * may exist.
      */
     public void createTopics(Map<String, Integer> queuesByTopic) throws Exception {
-        AdminGrpc.AdminBlockingStub leader = AdminGrpc.newBlockingStub(connected());
-        for (Map.Entry<String, Integer> topic : queuesByTopic.entrySet()) {
-            require(leader.withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                    .createTopic(CreateTopicRequest.newBuilder()
-                            .setName(topic.getKey())
-                            .setQueueCount(topic.getValue())
-                            .build())
-                    .getStatus());
-        }
+        ManagedChannel leader = connected();
+        queuesByTopic.forEach((topic, queues) -> createTopic(leader, topic, queues, TopicType.TOPIC_TYPE_UNSPECIFIED));
     }
 
     void deleteTopic(String topic) throws Exception {
-        require(AdminGrpc.newBlockingStub(connected())
-                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                .deleteTopic(DeleteTopicRequest.newBuilder()
-                        .setName(topic)
-                        .setForGood(true)
-                        .build())
-                .getStatus());
+        DeleteTopicRequest request =
+                DeleteTopicRequest.newBuilder().setName(topic).setForGood(true).build();
+        require(stub(connected()).deleteTopic(request).getStatus());
+    }
+
+    private static AdminGrpc.AdminBlockingStub stub(ManagedChannel leader) {
+        return AdminGrpc.newBlockingStub(leader).withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     private static void require(AdminStatus status) {

@@ -73,9 +73,37 @@ record Bed(Driver driver, Meter meter, Timing timing, Optional<Control> control,
      * Waits for the warm-up, then samples the running load in intervals until enough of them were free of other load.
      */
     Measured measure(Counters counters) {
+        warmUp();
+        return measureWarm(counters);
+    }
+
+    /** Runs the load with a sender of its own, and measures it after the warm-up. */
+    Measured measure(Load.Shape shape, Counters counters) throws Exception {
+        try (Driver.Sender sender = driver.sender()) {
+            Load load = Load.start(shape, List.of(sender), counters);
+            Measured measured;
+            try {
+                measured = measure(counters);
+            } finally {
+                load.stop();
+            }
+            load.requireAcknowledged();
+            return measured;
+        }
+    }
+
+    void warmUp() {
         say("warming up for %d s", timing.warmUp().toSeconds());
         Pace.until(System.nanoTime() + timing.warmUp().toNanos());
-        return measureWarm(counters);
+    }
+
+    /** Sends the number of messages that the load is limited to, and returns their outcomes. */
+    Counters fill(Load.Shape shape) throws Exception {
+        Counters counters = new Counters();
+        try (Driver.Sender sender = driver.sender()) {
+            Load.start(shape, List.of(sender), counters).awaitLimit();
+        }
+        return counters;
     }
 
     Measured measureWarm(Counters counters) {

@@ -1,7 +1,7 @@
 package io.argosy.benchmarks;
 
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A benchmarked configuration: a system, its server settings and a client.
@@ -46,51 +46,31 @@ record Contestant(
 
     static final List<Contestant> ALL = List.of(
             new Contestant("machine", "machine", "none", "-", List.of(), List.of(), List.of()),
-            new Contestant(
-                    "argosy",
-                    "argosy",
-                    "fsync",
-                    MAJORITY_FSYNC,
-                    ARGOSY_BATCHED,
-                    ARGOSY_AT_ONCE,
-                    options("consumer=pull")),
-            new Contestant(
-                    "argosy-async",
-                    "argosy",
-                    "async",
-                    MAJORITY_MEMORY,
-                    ARGOSY_BATCHED,
-                    ARGOSY_AT_ONCE,
-                    options("consumer=pull")),
-            new Contestant(
-                    "argosy-push",
-                    "argosy",
-                    "fsync",
-                    MAJORITY_FSYNC,
-                    ARGOSY_BATCHED,
-                    ARGOSY_AT_ONCE,
-                    options("consumer=push")),
+            argosy("argosy", "fsync", MAJORITY_FSYNC, "consumer=pull"),
+            argosy("argosy-async", "async", MAJORITY_MEMORY, "consumer=pull"),
+            argosy("argosy-push", "fsync", MAJORITY_FSYNC, "consumer=push"),
             official("argosy-official", "argosy", "fsync", MAJORITY_FSYNC, List.of()),
             official("argosy-official-leader", "argosy", "fsync", MAJORITY_FSYNC, options("connect=leader")),
             official("argosy-official-follower", "argosy", "fsync", MAJORITY_FSYNC, options("connect=follower")),
             classic("argosy-classic", ROCKETMQ_SINGLE),
             classic("argosy-classic-batch", ROCKETMQ_BATCHED),
-            new Contestant("kafka", "kafka", "default", ALL_MEMORY, KAFKA_BATCHED, KAFKA_AT_ONCE, List.of()),
+            kafka("kafka", "default", ALL_MEMORY, KAFKA_AT_ONCE),
             // Kafka's default linger time since 4.0. For sparse traffic, it gives fewer requests and lower tail latency
             // than no lingering.
-            new Contestant(
-                    "kafka-linger",
-                    "kafka",
-                    "default",
-                    ALL_MEMORY,
-                    KAFKA_BATCHED,
-                    options("lingerMillis=5"),
-                    List.of()),
-            new Contestant("kafka-fsync", "kafka", "fsync", ALL_FSYNC, KAFKA_BATCHED, KAFKA_AT_ONCE, List.of()),
+            kafka("kafka-linger", "default", ALL_MEMORY, options("lingerMillis=5")),
+            kafka("kafka-fsync", "fsync", ALL_FSYNC, KAFKA_AT_ONCE),
             rocketmq("rocketmq-batch", ROCKETMQ_BATCHED),
             rocketmq("rocketmq-autobatch", remoting("mode=autobatch", "16384")),
             rocketmq("rocketmq", ROCKETMQ_SINGLE),
             official("rocketmq-official", "rocketmq", "proxy", MAJORITY_MEMORY, List.of()));
+
+    private static Contestant argosy(String name, String variant, String durability, String consumer) {
+        return new Contestant(name, "argosy", variant, durability, ARGOSY_BATCHED, ARGOSY_AT_ONCE, options(consumer));
+    }
+
+    private static Contestant kafka(String name, String variant, String durability, List<String> latency) {
+        return new Contestant(name, "kafka", variant, durability, KAFKA_BATCHED, latency, List.of());
+    }
 
     private static Contestant official(
             String name, String system, String variant, String durability, List<String> more) {
@@ -132,17 +112,10 @@ record Contestant(
     }
 
     static List<String> options(String... settings) {
-        List<String> arguments = new ArrayList<>();
-        for (String setting : settings) {
-            arguments.add("-O");
-            arguments.add(setting);
-        }
-        return List.copyOf(arguments);
+        return Stream.of(settings).flatMap(setting -> Stream.of("-O", setting)).toList();
     }
 
     static List<String> plus(List<String> some, List<String> more) {
-        List<String> all = new ArrayList<>(some);
-        all.addAll(more);
-        return List.copyOf(all);
+        return Stream.concat(some.stream(), more.stream()).toList();
     }
 }

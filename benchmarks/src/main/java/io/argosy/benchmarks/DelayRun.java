@@ -15,6 +15,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.BitSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntFunction;
 import org.HdrHistogram.Histogram;
 
 /** Measures the time from a delayed message's due time to its arrival at a consumer in the same process. */
@@ -62,12 +63,8 @@ final class DelayRun {
                 .withMemory(bed.meter().residentMebibytes());
     }
 
-    private interface Sending {
-        CompletableFuture<?> send(int number);
-    }
-
     /** Sends the given number of messages, and returns the rate in messages per second. */
-    private double fill(int count, Sending sending) {
+    private double fill(int count, IntFunction<CompletableFuture<?>> send) {
         if (count == 0) {
             return 0;
         }
@@ -78,7 +75,7 @@ final class DelayRun {
             if (before != null) {
                 before.join();
             }
-            under[i % under.length] = sending.send(i).exceptionally(failure -> {
+            under[i % under.length] = send.apply(i).exceptionally(failure -> {
                 failed(failure);
                 return null;
             });

@@ -1,6 +1,5 @@
 package io.argosy.benchmarks;
 
-import io.argosy.benchmarks.Driver.Sender;
 import java.io.Closeable;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,12 +23,9 @@ final class DrainRun {
 
     Result run(Load.Shape fill, int times) throws Exception {
         bed.create(fill.target());
-        Counters counters = new Counters();
+
         bed.say("filling with %,d messages", fill.limit());
-        try (Sender sender = bed.driver().sender()) {
-            Load load = Load.start(fill, List.of(sender), counters);
-            load.awaitLimit();
-        }
+        Counters counters = bed.fill(fill);
         long stored = counters.doneCount();
         Slices slices = new Slices();
         List<Double> first = new ArrayList<>();

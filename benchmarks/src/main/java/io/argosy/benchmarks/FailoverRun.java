@@ -65,11 +65,9 @@ final class FailoverRun {
             over = true;
             sending.join(Duration.ofSeconds((long) OUTAGE_SECONDS_MAX).toMillis());
         }
-        Result result = new Result();
-        gapsMillis.sort(null);
-        result.with("gapMedianMillis", Report.median(gapsMillis).orElse(0));
-        result.with("gapMinMillis", gapsMillis.get(0));
-        result.with("gapMaxMillis", gapsMillis.get(gapsMillis.size() - 1));
+        Summary summary = Summary.of(gapsMillis);
+        Result result = new Result().with("gapMedianMillis", summary.median());
+        result.with("gapMinMillis", summary.min()).with("gapMaxMillis", summary.max());
         result.with("kills", kills);
         result.with("errors", errors.doubleValue());
         readBack(result, topic);

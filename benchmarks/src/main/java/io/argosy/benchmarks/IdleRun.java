@@ -26,13 +26,14 @@ final class IdleRun {
         }
         bed.say("settling for %.0f s", SETTLE_SECONDS);
         Pace.seconds(SETTLE_SECONDS);
-        return measure(new Result());
+        return measure();
     }
 
-    /** Measures the servers' resource use without sending anything, and adds it to the result. */
-    Result measure(Result result) {
+    /** Measures the servers' resource use without sending anything. */
+    Result measure() {
         Bed.Measured measured = bed.measureWarm(new Counters());
-        result.with(measured.slices(), 0).withMemory(bed.meter().residentMebibytes());
+        Result result =
+                new Result().with(measured.slices(), 0).withMemory(bed.meter().residentMebibytes());
         Slice total = measured.slices().total();
         return result.with("cpuPercentOfACore", 100 * total.serversTotal() / total.seconds());
     }

@@ -34,13 +34,10 @@ final class LimitsCommand extends BedCommand {
         result.with("fsyncsPerSecond", small.fsyncsPerSecond());
         result.with("fsyncP50Micros", micros(small, 50));
         result.with("fsyncP99Micros", micros(small, 99));
-        result.with(
-                "growingFsyncP50Micros", micros(DiskLimit.measure(folder, SMALL_WRITE_BYTES, 1, Place.NEW, time), 50));
-        result.with(
-                "diskMegabytesPerSecond",
-                DiskLimit.measure(folder, LARGE_WRITE_BYTES, 1, Place.WRITTEN_BEFORE, time)
-                                .writerBytesPerSecond()
-                        / 1e6);
+        DiskLimit.Figures growing = DiskLimit.measure(folder, SMALL_WRITE_BYTES, 1, Place.NEW, time);
+        result.with("growingFsyncP50Micros", micros(growing, 50));
+        DiskLimit.Figures large = DiskLimit.measure(folder, LARGE_WRITE_BYTES, 1, Place.WRITTEN_BEFORE, time);
+        result.with("diskMegabytesPerSecond", large.writerBytesPerSecond() / 1e6);
         DiskLimit.Figures three = DiskLimit.measure(folder, BATCH_BYTES, 3, Place.WRITTEN_BEFORE, time);
         result.with("threeWritersMegabytesPerSecond", three.writerBytesPerSecond() / 1e6);
         result.with("threeWritersFsyncP99Micros", micros(three, 99));

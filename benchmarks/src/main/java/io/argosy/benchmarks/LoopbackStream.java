@@ -2,13 +2,12 @@ package io.argosy.benchmarks;
 
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.stub.ClientCallStreamObserver;
-import io.grpc.stub.ClientCalls;
-import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.io.ByteArrayInputStream;
@@ -18,8 +17,6 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
@@ -54,14 +51,16 @@ final class LoopbackStream {
                         2 * STREAM_MESSAGE_BYTES)
                 .build();
         try {
-            Source source = new Source();
-            var unused = ClientCalls.asyncClientStreamingCall(channel.newCall(method, CallOptions.DEFAULT), source);
-            source.pump(Duration.ofSeconds(2));
+            ClientCall<byte[], byte[]> call = channel.newCall(method, CallOptions.DEFAULT);
+            // The server counts the bytes, so the client has no use for the response.
+            call.start(new ClientCall.Listener<>() {}, new Metadata());
+            call.request(1);
+            pump(call, Duration.ofSeconds(2));
             long before = received.get();
             long startNanos = System.nanoTime();
-            source.pump(time);
+            pump(call, time);
             double rate = (received.get() - before) / ((System.nanoTime() - startNanos) / 1e9);
-            source.end();
+            call.halfClose();
             return rate;
         } finally {
             channel.shutdownNow();
@@ -87,48 +86,16 @@ final class LoopbackStream {
         }
     }
 
-    private static final class Source implements ClientResponseObserver<byte[], byte[]> {
-
-        private final CountDownLatch started = new CountDownLatch(1);
-        private final byte[] message = new byte[STREAM_MESSAGE_BYTES];
-        private volatile Optional<ClientCallStreamObserver<byte[]>> stream = Optional.empty();
-
-        @Override
-        public void beforeStart(ClientCallStreamObserver<byte[]> requests) {
-            stream = Optional.of(requests);
-            started.countDown();
-        }
-
-        void pump(Duration time) throws InterruptedException {
-            started.await();
-            ClientCallStreamObserver<byte[]> open = stream.orElseThrow();
-            long endNanos = System.nanoTime() + time.toNanos();
-            while (System.nanoTime() - endNanos < 0) {
-                if (open.isReady()) {
-                    open.onNext(message);
-                } else {
-                    LockSupport.parkNanos(20_000);
-                }
+    /** Sends as fast as flow control allows, for the given time. */
+    private static void pump(ClientCall<byte[], byte[]> call, Duration time) {
+        byte[] message = new byte[STREAM_MESSAGE_BYTES];
+        long endNanos = System.nanoTime() + time.toNanos();
+        while (System.nanoTime() - endNanos < 0) {
+            if (call.isReady()) {
+                call.sendMessage(message);
+            } else {
+                LockSupport.parkNanos(20_000);
             }
-        }
-
-        void end() {
-            stream.orElseThrow().onCompleted();
-        }
-
-        @Override
-        public void onNext(byte[] answer) {
-            // The response is not needed.
-        }
-
-        @Override
-        public void onError(Throwable failure) {
-            // The channel was shut down.
-        }
-
-        @Override
-        public void onCompleted() {
-            // The response is not needed.
         }
     }
 

@@ -1,7 +1,6 @@
 package io.argosy.benchmarks;
 
 import io.argosy.benchmarks.Driver.Sender;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 
@@ -26,22 +25,12 @@ final class ManyRun {
         double createSeconds = (System.nanoTime() - createNanos) / 1e9;
         bed.say("created in %.1f s; settling", createSeconds);
         Pace.seconds(SETTLE_SECONDS);
-        Result idle = new IdleRun(bed).measure(new Result());
+        Result idle = new IdleRun(bed).measure();
 
-        Result result = new Result();
-        try (Sender sender = bed.driver().sender()) {
-            Counters counters = new Counters();
-            Load load = Load.start(paced, List.of(sender), counters);
-            Bed.Measured measured;
-            try {
-                measured = bed.measure(counters);
-            } finally {
-                load.stop();
-            }
-            load.requireAcknowledged();
-            result.with(measured.slices(), paced.bodyBytes()).with(measured.latencies());
-            counters.firstFailure().ifPresent(failure -> bed.say("first failure: %s", failure));
-        }
+        Counters sent = new Counters();
+        Bed.Measured measured = bed.measure(paced, sent);
+        Result result = new Result().with(measured.slices(), paced.bodyBytes()).with(measured.latencies());
+        sent.firstFailure().ifPresent(failure -> bed.say("first failure: %s", failure));
         try (Sender sender = bed.driver().sender()) {
             Counters counters = new Counters();
             Load load = Load.start(flatOut, List.of(sender), counters);
@@ -55,19 +44,13 @@ final class ManyRun {
             }
         }
         Map<String, Double> resident = bed.meter().residentMebibytes();
-        result.withMemory(resident);
-        result.with("residentMaxMiB", resident.isEmpty() ? 0 : Collections.max(resident.values()));
+        result.withMemory(resident).withLargest("residentMaxMiB", resident);
         result.with("createSeconds", createSeconds);
         result.with("idlePercentOfACore", idle.figures.getOrDefault("cpuPercentOfACore", 0.0));
         result.with("idleResidentMiB", idle.figures.getOrDefault("residentMiB", 0.0));
         if (bed.control().isPresent()) {
             result.with("restartMillis", restart(bed.control().get(), target));
-            result.with(
-                    "residentAfterRestartMaxMiB",
-                    bed.meter().residentMebibytes().values().stream()
-                            .mapToDouble(Double::doubleValue)
-                            .max()
-                            .orElse(0));
+            result.withLargest("residentAfterRestartMaxMiB", bed.meter().residentMebibytes());
         }
         return result;
     }

@@ -2,7 +2,6 @@ package io.argosy.benchmarks;
 
 import io.argosy.benchmarks.Driver.Sender;
 import java.io.Closeable;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -31,21 +30,17 @@ final class MixedRun {
     Result run(Load.Shape paced, Load.Shape fill) throws Exception {
         bed.create(paced.target());
         bed.create(fill.target());
-        Counters filled = new Counters();
-        try (Sender sender = bed.driver().sender()) {
-            bed.say("backlog of %,.1f GB", (double) fill.limit() * fill.bodyBytes() / 1e9);
-            Load load = Load.start(fill, List.of(sender), filled);
-            load.awaitLimit();
-        }
+        bed.say("backlog of %,.1f GB", (double) fill.limit() * fill.bodyBytes() / 1e9);
+        Counters filled = bed.fill(fill);
         Counters published = new Counters();
         try (Sender sender = bed.driver().sender()) {
             Load load = Load.start(paced, List.of(sender), published);
-            List<Closeable> consumers = new ArrayList<>();
+            Closeable consumers = () -> {};
             try {
                 Bed.Measured calm = bed.measure(published);
                 LongAdder drained = new LongAdder();
                 bed.say("draining");
-                consumers.add(bed.consume(fill.target(), true, body -> drained.increment()));
+                consumers = bed.consume(fill.target(), true, body -> drained.increment());
                 awaitFirst(drained);
                 Pace.seconds(DRAIN_WARM_UP_SECONDS);
                 long before = drained.sum();
@@ -66,9 +61,7 @@ final class MixedRun {
                 result.with("backlogGigabytes", (double) filled.doneCount() * fill.bodyBytes() / 1e9);
                 return result.withMemory(bed.meter().residentMebibytes());
             } finally {
-                for (Closeable consumer : consumers) {
-                    consumer.close();
-                }
+                consumers.close();
                 load.stop();
             }
         }

@@ -2,7 +2,6 @@ package io.argosy.benchmarks;
 
 import io.argosy.benchmarks.Driver.Sender;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
@@ -22,7 +21,7 @@ final class OverloadRun {
     Result run(Load.Shape peakShape, Driver impatient, int producers, double factor) throws Exception {
         Target target = peakShape.target();
         bed.create(target);
-        double peak = peak(peakShape);
+        double peak = bed.measure(peakShape, new Counters()).slices().total().rate();
         bed.say("peak %,.0f/s; now %.0f times as much from %d producers", peak, factor, producers);
 
         LongAdder retryable = new LongAdder();
@@ -55,23 +54,7 @@ final class OverloadRun {
         result.with("goodputShare", total.rate() / peak);
         result.with("refusedRetryable", retryable.doubleValue());
         result.with("refusedForGood", forGood.doubleValue());
-        result.withMemory(resident);
-        return result.with("residentMaxMiB", resident.isEmpty() ? 0 : Collections.max(resident.values()));
-    }
-
-    private double peak(Load.Shape shape) throws Exception {
-        Counters counters = new Counters();
-        try (Sender sender = bed.driver().sender()) {
-            Load load = Load.start(shape, List.of(sender), counters);
-            double rate;
-            try {
-                rate = bed.measure(counters).slices().total().rate();
-            } finally {
-                load.stop();
-            }
-            load.requireAcknowledged();
-            return rate;
-        }
+        return result.withMemory(resident).withLargest("residentMaxMiB", resident);
     }
 
     private Sender sorting(Sender sender, Driver driver, LongAdder retryable, LongAdder forGood) {

@@ -34,8 +34,7 @@ final class ProduceRun {
             Optional<LogWrites> after;
             Load load = Load.start(shape, senders, counters);
             try {
-                bed.say("warming up for %d s", bed.timing().warmUp().toSeconds());
-                Pace.until(System.nanoTime() + bed.timing().warmUp().toNanos());
+                bed.warmUp();
                 before = bed.driver().logWrites();
                 measured = bed.measureWarm(counters);
                 after = bed.driver().logWrites();

@@ -67,11 +67,8 @@ final class Report {
 
     private void table(StringBuilder text, Row row) {
         text.append("### ").append(row.title()).append(" (`").append(row.id()).append("`)\n\n");
-        text.append("| contestant | acknowledged after | ");
-        row.figures().forEach(figure -> text.append(figure).append(" | "));
-        text.append("runs | quiet slices |\n|---|---|");
-        row.figures().forEach(figure -> text.append("---|"));
-        text.append("---|---|\n");
+        text.append("| contestant | acknowledged after | " + String.join(" | ", row.figures()));
+        text.append(" | runs | quiet slices |\n|" + "---|".repeat(row.figures().size() + 4) + "\n");
         for (String contestant : row.contestants()) {
             List<Entry> runs = runs(row.id(), contestant);
             if (!runs.isEmpty()) {
@@ -82,21 +79,14 @@ final class Report {
     }
 
     private void line(StringBuilder text, Row row, Contestant contestant, List<Entry> runs) {
-        text.append("| ")
-                .append(contestant.name())
-                .append(" | ")
-                .append(contestant.durability())
-                .append(" | ");
+        text.append("| " + contestant.name() + " | " + contestant.durability() + " | ");
         for (String figure : row.figures()) {
             text.append(cell(values(row.id(), contestant.name(), figure))).append(" | ");
         }
         int quiet = runs.stream().mapToInt(Entry::slicesQuiet).sum();
         int slices = runs.stream().mapToInt(Entry::slices).sum();
         boolean noisy = runs.stream().anyMatch(entry -> entry.slices() > 0 && entry.slicesQuiet() == 0);
-        text.append(runs.size()).append(" | ");
-        text.append(slices == 0 ? "-" : quiet + "/" + slices)
-                .append(noisy ? " ~" : "")
-                .append(" |\n");
+        text.append(runs.size() + " | " + (slices == 0 ? "-" : quiet + "/" + slices) + (noisy ? " ~ |\n" : " |\n"));
     }
 
     /** Formats the minimum, median and maximum. */
@@ -133,14 +123,11 @@ final class Report {
                 """);
         for (Aim aim : Aim.ALL) {
             OptionalDouble value = aim.value().apply(this::median);
-            text.append("| ").append(aim.row()).append(" | ").append(aim.text()).append(" | ");
-            text.append(aim.contestants().stream()
-                            .map(name -> Contestant.named(name).durability())
-                            .collect(Collectors.joining(" / ")))
-                    .append(" | ");
-            text.append(aim.atLeast() ? "at least " : "at most ")
-                    .append(number(aim.bound()))
-                    .append(" | ");
+            String durabilities = aim.contestants().stream()
+                    .map(name -> Contestant.named(name).durability())
+                    .collect(Collectors.joining(" / "));
+            text.append("| " + aim.row() + " | " + aim.text() + " | " + durabilities + " | ");
+            text.append((aim.atLeast() ? "at least " : "at most ") + number(aim.bound()) + " | ");
             text.append(value.isPresent() ? number(value.getAsDouble()) : "-").append(" | ");
             text.append(value.isEmpty() ? "" : aim.met(value.getAsDouble()) ? "met" : "**missed**");
             text.append(value.isPresent() && noisy(aim.row()) ? " ~ |\n" : " |\n");

@@ -3,6 +3,7 @@ package io.argosy.benchmarks;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.benchmarks.ResultFolder.Entry;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -39,13 +40,10 @@ final class ReportCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         List<Entry> entries = ResultFolder.read(folder);
-        spec.commandLine()
-                .getOut()
-                .print(
-                        format == BedOptions.Format.JSON
-                                ? new ObjectMapper().writeValueAsString(entries) + "\n"
-                                : new Report(entries).markdown());
-        spec.commandLine().getOut().flush();
+        PrintWriter out = spec.commandLine().getOut();
+        boolean json = format == BedOptions.Format.JSON;
+        out.print(json ? new ObjectMapper().writeValueAsString(entries) + "\n" : new Report(entries).markdown());
+        out.flush();
         return 0;
     }
 }

@@ -25,12 +25,10 @@ final class Result {
         Slice total = measured.total();
         with("messagesPerSecond", total.rate());
         with("megabytesPerSecond", total.rate() * bodyBytes / 1e6);
-        with(
-                "slowestSlicePerSecond",
-                measured.counted().stream().mapToDouble(Slice::rate).min().orElse(0));
-        with(
-                "fastestSlicePerSecond",
-                measured.counted().stream().mapToDouble(Slice::rate).max().orElse(0));
+        double[] rates =
+                measured.counted().stream().mapToDouble(Slice::rate).sorted().toArray();
+        with("slowestSlicePerSecond", rates[0]);
+        with("fastestSlicePerSecond", rates[rates.length - 1]);
         boolean serversKnown = !total.servers().isEmpty();
         if (total.messages() > 0) {
             if (serversKnown) {
@@ -59,15 +57,14 @@ final class Result {
     }
 
     Result withMemory(Map<String, Double> residentMebibytes) {
-        if (residentMebibytes.isEmpty()) {
-            return this;
-        }
         residentMebibytes.forEach((name, mebibytes) -> with("residentMiB." + name, mebibytes));
-        return with(
-                "residentMiB",
-                residentMebibytes.values().stream()
-                        .mapToDouble(Double::doubleValue)
-                        .sum());
+        residentMebibytes.values().stream().reduce(Double::sum).ifPresent(sum -> with("residentMiB", sum));
+        return this;
+    }
+
+    /** Adds the largest resident memory of any server, or 0 if the servers are unknown. */
+    Result withLargest(String figure, Map<String, Double> residentMebibytes) {
+        return with(figure, residentMebibytes.values().stream().reduce(0.0, Math::max));
     }
 
     Optional<Slices> slices() {

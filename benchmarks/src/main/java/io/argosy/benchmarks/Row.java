@@ -66,16 +66,11 @@ record Row(
         }
         rows.add(official("leader"));
         rows.add(official("follower"));
-        rows.add(new Row(
+        rows.add(clientRow(
                 "official-transaction",
                 "official Java client, transactions that are committed, 1 KiB",
-                Cluster.SHARED,
                 List.of("argosy-official", "rocketmq-official"),
-                THROUGHPUT,
-                20,
-                contestant -> plus(
-                        plus(List.of("produce", "--queues", "8", "--slice", "4"), options("kind=transaction")),
-                        contestant.throughput())));
+                options("kind=transaction")));
         rows.add(classic("classic-1k", "single messages", "argosy-classic", "rocketmq"));
         rows.add(classic("classic-1k-batch", "64 messages a send", "argosy-classic-batch", "rocketmq-batch"));
         rows.add(new Row(
@@ -192,6 +187,7 @@ record Row(
 
     private static Row produce(int bytes, int queues) {
         String size = bytes == 1024 ? "1k" : Integer.toString(bytes);
+        List<String> command = List.of("produce", "--size", "" + bytes, "--queues", "" + queues, "--slice", "4");
         return new Row(
                 "produce-" + size + "-" + queues,
                 "produce " + (bytes == 1024 ? "1 KiB" : bytes + " B") + ", " + queues + " queues, batched",
@@ -200,16 +196,7 @@ record Row(
                 THROUGHPUT,
                 10,
                 contestant -> {
-                    List<String> arguments = plus(
-                            List.of(
-                                    "produce",
-                                    "--size",
-                                    Integer.toString(bytes),
-                                    "--queues",
-                                    Integer.toString(queues),
-                                    "--slice",
-                                    "4"),
-                            contestant.throughput());
+                    List<String> arguments = plus(command, contestant.throughput());
                     return contestant.name().equals("argosy")
                             ? plus(arguments, List.of("--disk-limit", "DATA"))
                             : arguments;
@@ -217,26 +204,21 @@ record Row(
     }
 
     private static Row official(String where) {
-        return new Row(
-                "official-1k-" + where,
-                "official Java client, async, single messages, 1 KiB, connected to "
-                        + (where.equals("leader") ? "the leader" : "a follower"),
-                Cluster.SHARED,
-                List.of("argosy-official-" + where, "rocketmq-official"),
-                THROUGHPUT,
-                20,
-                contestant -> plus(List.of("produce", "--queues", "8", "--slice", "4"), contestant.throughput()));
+        String title = "official Java client, async, single messages, 1 KiB, connected to "
+                + (where.equals("leader") ? "the leader" : "a follower");
+        List<String> contestants = List.of("argosy-official-" + where, "rocketmq-official");
+        return clientRow("official-1k-" + where, title, contestants, List.of());
     }
 
     private static Row classic(String id, String sent, String ours, String theirs) {
+        return clientRow(id, "classic Java client, async, " + sent + ", 1 KiB", List.of(ours, theirs), List.of());
+    }
+
+    /** Returns a row that measures the throughput of one RocketMQ client against Argosy and against RocketMQ. */
+    private static Row clientRow(String id, String title, List<String> contestants, List<String> options) {
+        List<String> command = plus(List.of("produce", "--queues", "8", "--slice", "4"), options);
         return new Row(
-                id,
-                "classic Java client, async, " + sent + ", 1 KiB",
-                Cluster.SHARED,
-                List.of(ours, theirs),
-                THROUGHPUT,
-                20,
-                contestant -> plus(List.of("produce", "--queues", "8", "--slice", "4"), contestant.throughput()));
+                id, title, Cluster.SHARED, contestants, THROUGHPUT, 20, each -> plus(command, each.throughput()));
     }
 
     private static Row many(String id, int topics, int queues) {

@@ -27,10 +27,6 @@ final class Slices {
         return all.stream().filter(Slice::quiet).mapToDouble(Slice::seconds).sum();
     }
 
-    boolean isEmpty() {
-        return all.isEmpty();
-    }
-
     /** Returns whether at least one interval was quiet. */
     boolean quiet() {
         return quietCount() > 0;

@@ -32,14 +32,9 @@ final class TargetOptions {
     private int sizeBytes;
 
     Target target() {
-        return new Target(
-                topics == 1
-                        ? List.of(topic)
-                        : IntStream.range(0, topics)
-                                .mapToObj(i -> topic + "-" + i)
-                                .toList(),
-                queues,
-                everyQueue);
+        List<String> numbered =
+                IntStream.range(0, topics).mapToObj(i -> topic + "-" + i).toList();
+        return new Target(topics == 1 ? List.of(topic) : numbered, queues, everyQueue);
     }
 
     int sizeBytes() {
