@@ -1,10 +1,7 @@
 package io.argosy.chaos;
 
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
-import io.argosy.proto.v1.AdminStatus;
-import io.argosy.proto.v1.TransferLeadershipRequest;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerProver;
 import io.grpc.ManagedChannel;
@@ -34,16 +31,6 @@ public final class AdminPort implements AutoCloseable {
     void connect(Cluster cluster) {
         for (int replica = 1; replica <= cluster.nodes(); replica++) {
             connect(cluster, replica);
-        }
-    }
-
-    /** Transfers leadership and returns when another replica is the leader. */
-    void transferLeadership(Cluster cluster, int leader) {
-        AdminStatus status = of(cluster, leader)
-                .transferLeadership(TransferLeadershipRequest.getDefaultInstance())
-                .getStatus();
-        if (status.getCode() != AdminCode.ADMIN_CODE_OK) {
-            throw new IllegalStateException("no transfer: " + status.getMessage());
         }
     }
 

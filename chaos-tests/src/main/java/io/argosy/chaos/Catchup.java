@@ -3,15 +3,10 @@ package io.argosy.chaos;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
-import java.io.IOException;
 import java.io.PrintStream;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -26,7 +21,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -86,10 +80,6 @@ public final class Catchup implements Callable<Integer> {
 
     public static void main(String[] args) {
         System.exit(new CommandLine(new Catchup()).execute(args));
-    }
-
-    private interface Step {
-        void run() throws Exception;
     }
 
     @Override
@@ -164,7 +154,7 @@ public final class Catchup implements Callable<Integer> {
     }
 
     private void exchange(Cluster cluster) throws Exception {
-        step(cluster, "a moment of load alone", () -> TimeUnit.NANOSECONDS.sleep(SETTLE.toNanos()));
+        step(cluster, "a moment of load alone", () -> Patience.pause(SETTLE.toMillis()));
         int wiped = cluster.leader().orElseThrow() % REPLICAS + 1;
         step(cluster, "replica " + wiped + " is killed, wiped and started: a stranger", () -> {
             cluster.kill(wiped);
@@ -194,26 +184,14 @@ public final class Catchup implements Callable<Integer> {
     /** Removes a replica and deletes its data directory, which is as large as the log. */
     private static void leave(Cluster cluster, int replica) {
         cluster.remove(replica);
-        try (Stream<Path> files = Files.walk(cluster.replicaFolder(replica))) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        Folders.delete(cluster.replicaFolder(replica));
     }
 
     /** Runs a step, printing the catch-up progress while it runs and its effect on the load afterwards. */
-    private void step(Cluster cluster, String what, Step step) throws Exception {
+    private void step(Cluster cluster, String what, Runnable step) throws Exception {
         say("%s", what);
         long begunNanos = System.nanoTime();
-        CompletableFuture<Void> running = CompletableFuture.runAsync(() -> {
-            try {
-                step.run();
-            } catch (Exception e) {
-                throw new IllegalStateException(e);
-            }
-        });
+        CompletableFuture<Void> running = CompletableFuture.runAsync(step);
         while (true) {
             try {
                 running.get(LOOK.toMillis(), TimeUnit.MILLISECONDS);

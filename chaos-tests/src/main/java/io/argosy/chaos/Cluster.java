@@ -40,7 +40,7 @@ public class Cluster implements AutoCloseable {
     /** The timeout for adding a replica, which must copy the whole log. */
     private static final long CATCH_UP_SECONDS_MAX = 1800;
 
-    private final Path scripts;
+    private final Path home;
     private final Path folder;
     private final int basePort;
     private final int nodes;
@@ -54,11 +54,7 @@ public class Cluster implements AutoCloseable {
      * @param environment the {@code ARGOSY_...} environment variables for all processes
      */
     public Cluster(Path home, Path folder, int basePort, int nodes, Map<String, String> environment) {
-        this(scripts(home), basePort, folder, nodes, environment);
-    }
-
-    private Cluster(Path scripts, int basePort, Path folder, int nodes, Map<String, String> environment) {
-        this.scripts = scripts;
+        this.home = home;
         this.folder = folder;
         this.basePort = basePort;
         this.nodes = nodes;
@@ -67,7 +63,7 @@ public class Cluster implements AutoCloseable {
 
     /** Returns a handle to the same cluster that starts processes with different environment variables. */
     public Cluster with(Map<String, String> otherEnvironment) {
-        return new Cluster(scripts, basePort, folder, nodes, otherEnvironment);
+        return new Cluster(home, folder, basePort, nodes, otherEnvironment);
     }
 
     /**
@@ -75,11 +71,11 @@ public class Cluster implements AutoCloseable {
      * ports.
      */
     public Cluster beside(String name) {
-        return new Cluster(scripts, replicaPort(nodes), folder.resolve(name), nodes, environment);
+        return new Cluster(home, folder.resolve(name), replicaPort(nodes), nodes, environment);
     }
 
     /** Returns the scripts directory: {@code scripts} in a checkout, {@code bin} in a distribution. */
-    private static Path scripts(Path home) {
+    private Path scripts() {
         Path inSources = home.resolve("scripts");
         return Files.isDirectory(inSources) ? inSources : home.resolve("bin");
     }
@@ -175,7 +171,7 @@ public class Cluster implements AutoCloseable {
 
     /** Returns the ID of the current leader, or empty if there is no leader. */
     public OptionalInt leader() {
-        ScriptResult result = run("leader");
+        ScriptResult result = scriptResult("leader");
         return result.exitCode == 0 ? OptionalInt.of(Integer.parseInt(result.output.strip())) : OptionalInt.empty();
     }
 
@@ -184,16 +180,16 @@ public class Cluster implements AutoCloseable {
      * started.
      */
     public boolean ready(int replica) {
-        return ask(replica, "/readyz")
-                .filter(answer -> answer.statusCode() == 200)
-                .isPresent();
+        return isOk(replica, "/readyz");
     }
 
     /** Returns whether a replica responds to the liveness probe. */
     public boolean lives(int replica) {
-        return ask(replica, "/livez")
-                .filter(answer -> answer.statusCode() == 200)
-                .isPresent();
+        return isOk(replica, "/livez");
+    }
+
+    private boolean isOk(int replica, String path) {
+        return ask(replica, path).map(HttpResponse::statusCode).orElse(0) == 200;
     }
 
     /**
@@ -241,10 +237,13 @@ public class Cluster implements AutoCloseable {
 
     /** Runs {@code scripts/argosy} with the given arguments and returns its output. */
     public String argosy(String... arguments) {
-        ScriptResult result = argosyResult(arguments);
+        return requireSuccess("argosy", arguments, argosyResult(arguments));
+    }
+
+    private static String requireSuccess(String program, String[] arguments, ScriptResult result) {
         if (result.exitCode != 0) {
-            throw new IllegalStateException("argosy " + String.join(" ", arguments) + " exited with " + result.exitCode
-                    + ":\n" + result.output);
+            throw new IllegalStateException(program + " " + String.join(" ", arguments) + " exited with "
+                    + result.exitCode + ":\n" + result.output);
         }
         return result.output;
     }
@@ -252,7 +251,7 @@ public class Cluster implements AutoCloseable {
     /** Like {@link #argosy}, but does not throw on a nonzero exit code. */
     public ScriptResult argosyResult(String... arguments) {
         List<String> command = new ArrayList<>();
-        command.add(scripts.resolve("argosy").toString());
+        command.add(scripts().resolve("argosy").toString());
         command.addAll(Arrays.asList(arguments));
         Map<String, String> access = new HashMap<>(environment);
         access.put("ARGOSY_ENDPOINTS", endpoints());
@@ -279,28 +278,17 @@ public class Cluster implements AutoCloseable {
 
     /** Runs {@code cluster.sh} with the given arguments and returns its output. */
     public String script(String... arguments) {
-        ScriptResult result = run(arguments);
-        if (result.exitCode != 0) {
-            throw new IllegalStateException("cluster.sh " + String.join(" ", arguments) + " exited with "
-                    + result.exitCode + ":\n" + result.output);
-        }
-        return result.output;
+        return requireSuccess("cluster.sh", arguments, scriptResult(arguments));
     }
 
     /** Like {@link #script}, but does not throw on a nonzero exit code. */
     public ScriptResult scriptResult(String... arguments) {
-        return run(arguments);
-    }
-
-    private ScriptResult run(String... arguments) {
         List<String> command = new ArrayList<>();
-        command.add(scripts.resolve("cluster.sh").toString());
+        command.add(scripts().resolve("cluster.sh").toString());
         command.addAll(Arrays.asList(arguments));
-        command.add("--dir");
-        command.add(folder.toString());
+        command.addAll(List.of("--dir", folder.toString()));
         if (basePort != 0) {
-            command.add("--base-port");
-            command.add(Integer.toString(basePort));
+            command.addAll(List.of("--base-port", Integer.toString(basePort)));
         }
         boolean copies = arguments[0].equals("add") || arguments[0].equals("replace");
         return execute(command, environment, copies ? CATCH_UP_SECONDS_MAX : SCRIPT_SECONDS_MAX);

@@ -1,6 +1,5 @@
 package io.argosy.chaos;
 
-import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,8 +36,6 @@ public final class Quickstart implements Callable<Integer> {
     private static final Duration NEW_LEADER_WAIT_MAX = Duration.ofSeconds(30);
     private static final Duration RECEIVE_WAIT_MAX = Duration.ofMinutes(2);
 
-    private final PrintStream out = System.out;
-
     @Option(names = "--home", required = true, description = "Source checkout")
     private Path home = Path.of(".");
 
@@ -67,19 +64,12 @@ public final class Quickstart implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         // The caller started the cluster, and the cluster keeps running after the demo.
-        return run(new Cluster(home, folder, basePort, 3, Map.of()));
-    }
-
-    private int run(Cluster cluster) throws Exception {
+        Cluster cluster = new Cluster(home, folder, basePort, 3, Map.of());
         String run = Long.toString(System.currentTimeMillis(), 36);
         OfficialClient client = new OfficialClient(cluster.endpoints(), true);
         int leaderBefore = cluster.leader().orElseThrow(() -> new IllegalStateException("no replica leads"));
 
-        out.printf(
-                Locale.ROOT,
-                "==> sending %,d messages with the official Java client; replica %d leads%n",
-                messages,
-                leaderBefore);
+        say("==> sending %,d messages with the official Java client; replica %d leads", messages, leaderBefore);
         long startNanos = System.nanoTime();
         CountDownLatch third = new CountDownLatch(messages / 3);
         AtomicInteger next = new AtomicInteger();
@@ -94,45 +84,35 @@ public final class Quickstart implements Callable<Integer> {
             third.await();
             killNanos = System.nanoTime();
             cluster.kill(leaderBefore);
-            out.printf(
-                    Locale.ROOT, "==> %s replica %d killed with SIGKILL%n", since(startNanos, killNanos), leaderBefore);
+            say("==> %s replica %d killed with SIGKILL", since(startNanos, killNanos), leaderBefore);
             leaderAfter = awaitNewLeader(cluster, leaderBefore);
-            out.printf(Locale.ROOT, "==> %s replica %d leads%n", since(startNanos, System.nanoTime()), leaderAfter);
+            say("==> %s replica %d leads", since(startNanos, System.nanoTime()), leaderAfter);
             senders.shutdown();
             senders.awaitTermination(5, TimeUnit.MINUTES);
             sentNanos = System.nanoTime();
         } finally {
             senders.shutdownNow();
         }
-        out.printf(Locale.ROOT, "==> %s all sent; restarting replica %d%n", since(startNanos, sentNanos), leaderBefore);
+        say("==> %s all sent; restarting replica %d", since(startNanos, sentNanos), leaderBefore);
         cluster.restart(leaderBefore);
-        out.printf(
-                Locale.ROOT,
-                "==> %s replica %d runs again; receiving%n",
-                since(startNanos, System.nanoTime()),
-                leaderBefore);
+        say("==> %s replica %d runs again; receiving", since(startNanos, System.nanoTime()), leaderBefore);
 
         Set<String> received = receive(client, run);
         long lost =
                 acknowledged.stream().filter(body -> !received.contains(body)).count();
 
-        out.println();
-        out.printf(
-                Locale.ROOT,
-                "  leader before / after the kill     replica %d / replica %d%n",
-                leaderBefore,
-                leaderAfter);
-        out.printf(
-                Locale.ROOT,
-                "  longest gap in acknowledgements    %,d ms%n",
+        System.out.println();
+        say("  leader before / after the kill     replica %d / replica %d", leaderBefore, leaderAfter);
+        say(
+                "  longest gap in acknowledgements    %,d ms",
                 TimeUnit.NANOSECONDS.toMillis(acks.longestGapNanos(killNanos, sentNanos)));
-        out.printf(Locale.ROOT, "  sent                               %,d%n", messages);
-        out.printf(Locale.ROOT, "  acknowledged                       %,d%n", acknowledged.size());
-        out.printf(Locale.ROOT, "  failed                             %,d%n", failed.get());
-        out.printf(Locale.ROOT, "  received                           %,d%n", received.size());
-        out.printf(Locale.ROOT, "  received more than once            %,d%n", duplicates);
-        out.printf(Locale.ROOT, "  lost                               %,d%n", lost);
-        out.println();
+        say("  sent                               %,d", messages);
+        say("  acknowledged                       %,d", acknowledged.size());
+        say("  failed                             %,d", failed.get());
+        say("  received                           %,d", received.size());
+        say("  received more than once            %,d", duplicates);
+        say("  lost                               %,d", lost);
+        System.out.println();
         return lost == 0 && failed.get() == 0 ? 0 : 1;
     }
 
@@ -145,12 +125,12 @@ public final class Quickstart implements Callable<Integer> {
                 acknowledged.add(body);
             } catch (ClientException | RuntimeException e) {
                 failed.incrementAndGet();
-                out.println("    send failed: " + e);
+                say("    send failed: %s", e);
             }
             third.countDown();
             int done = answered.incrementAndGet();
             if (done % 2500 == 0) {
-                out.printf(Locale.ROOT, "    sent %,d of %,d%n", done, messages);
+                say("    sent %,d of %,d", done, messages);
             }
         }
     }
@@ -184,7 +164,7 @@ public final class Quickstart implements Callable<Integer> {
                 confirmed.forEach(CompletableFuture::join);
                 if (received.size() / 2500 > shown) {
                     shown = received.size() / 2500;
-                    out.printf(Locale.ROOT, "    received %,d of %,d%n", received.size(), acknowledged.size());
+                    say("    received %,d of %,d", received.size(), acknowledged.size());
                 }
             }
         }
@@ -193,5 +173,9 @@ public final class Quickstart implements Callable<Integer> {
 
     private static String since(long startNanos, long nowNanos) {
         return String.format(Locale.ROOT, "%.1f s:", (nowNanos - startNanos) / 1e9);
+    }
+
+    private static void say(String format, Object... arguments) {
+        System.out.printf(Locale.ROOT, format + "%n", arguments);
     }
 }

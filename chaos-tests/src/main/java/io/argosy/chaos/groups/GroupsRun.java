@@ -3,6 +3,7 @@ package io.argosy.chaos.groups;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.chaos.Cluster;
 import io.argosy.chaos.Cluster.ScriptResult;
 import io.argosy.chaos.Folders;
@@ -298,35 +299,15 @@ public final class GroupsRun implements Callable<Integer> {
         boolean passed = verdict.isGood() && problems.isEmpty();
         out.println(passed ? "PASSED" : "FAILED");
         long stored = judge.acknowledged();
-        new ObjectMapper()
-                .writerWithDefaultPrettyPrinter()
-                .writeValue(
-                        folder.resolve("result.json").toFile(),
-                        Map.of(
-                                "scenario",
-                                "S15",
-                                "seed",
-                                seed,
-                                "passed",
-                                passed,
-                                "seconds",
-                                seconds(),
-                                "faults",
-                                Map.of("KILL", 1, "MEMBERS", 1),
-                                "failovers",
-                                0,
-                                "anomalies",
-                                verdict.anomalies(),
-                                "totals",
-                                Map.of(
-                                        "sent",
-                                        stored + verdict.failed(),
-                                        "stored",
-                                        stored,
-                                        "again",
-                                        verdict.twice(),
-                                        "unknown",
-                                        verdict.failed())));
+        ObjectMapper mapper = new ObjectMapper();
+        ObjectNode result = mapper.createObjectNode().put("scenario", "S15").put("seed", seed);
+        result.put("passed", passed).put("seconds", seconds()).put("failovers", 0);
+        result.putPOJO("anomalies", verdict.anomalies());
+        result.putObject("faults").put("KILL", 1).put("MEMBERS", 1);
+        ObjectNode totals = result.putObject("totals").put("sent", stored + verdict.failed());
+        totals.put("stored", stored).put("again", verdict.twice()).put("unknown", verdict.failed());
+        mapper.writerWithDefaultPrettyPrinter()
+                .writeValue(folder.resolve("result.json").toFile(), result);
         return passed;
     }
 }

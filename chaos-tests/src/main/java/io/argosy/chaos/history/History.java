@@ -253,21 +253,16 @@ public final class History {
         Read read = queues.computeIfAbsent(fact.place(), first -> new Read());
         long expected = read.next < 0 ? trims.begin(fact.place()) : read.next;
         if (fact.offset() != expected) {
-            anomalies.add(
-                    Anomaly.GAP,
-                    here(fact) + " comes where " + expected + " belongs",
-                    fact.id(),
-                    beganMillis(fact.id()));
+            report(Anomaly.GAP, here(fact) + " comes where " + expected + " belongs", fact.id());
         }
         read.next = fact.offset() + 1;
         trims.found(fact.place(), fact.offset(), block, i);
         block.copies[i] = more(block.copies[i]);
         if (block.copies[i] == 2) {
-            anomalies.add(
-                    Anomaly.TWICE, text(fact.id()) + ", again at " + here(fact), fact.id(), beganMillis(fact.id()));
+            report(Anomaly.TWICE, text(fact.id()) + ", again at " + here(fact), fact.id());
         }
         if (block.places[i] != 0 && (block.places[i] != fact.place() + 1 || block.offsets[i] != (int) fact.offset())) {
-            anomalies.add(Anomaly.MOVED, text(fact.id()) + " is at " + here(fact), fact.id(), beganMillis(fact.id()));
+            report(Anomaly.MOVED, text(fact.id()) + " is at " + here(fact), fact.id());
         }
         if (block.isSent(i)) {
             inOrder(fact, block.sort(i), block, i, read);
@@ -282,32 +277,23 @@ public final class History {
         long id = fact.id();
         if (sort.isPlacedAtOnce()) {
             if (block.ended[i] != 0 && read.newestBegan > block.ended[i]) {
-                anomalies.add(
-                        Anomaly.DISORDER,
-                        text(id) + " comes after one that was sent once this was there",
-                        id,
-                        beganMillis(id));
+                report(Anomaly.DISORDER, text(id) + " comes after one that was sent once this was there", id);
             }
             read.newestBegan = Math.max(read.newestBegan, block.began[i]);
         }
         if (sort == Sort.ORDERED || sort.isInTurn()) {
             long key = sort.isInTurn() ? ledger.messageGroup(id) : id >>> 32 << 32 | 0xffff_ffffL;
             if (sort.isInTurn() && sequences.merge(key, fact.place(), (known, now) -> known) != fact.place()) {
-                anomalies.add(
+                report(
                         Anomaly.DISORDER,
                         text(id) + " is in another queue than others of its message group: " + here(fact),
-                        id,
-                        beganMillis(id));
+                        id);
             }
             Long before = read.newest.get(key);
             if (before != null && before > id) {
                 // A message whose send had an unknown outcome may be stored out of order.
                 if (sort == Sort.ORDERED || block.fate(i) == Fate.STORED) {
-                    anomalies.add(
-                            Anomaly.DISORDER,
-                            text(id) + " comes after number " + (int) (long) before,
-                            id,
-                            beganMillis(id));
+                    report(Anomaly.DISORDER, text(id) + " comes after number " + (int) (long) before, id);
                 }
                 return;
             }
@@ -402,11 +388,10 @@ public final class History {
                 && block.sort(i) != Sort.STUCK
                 && !trims.mayHaveTaken(block, i)
                 && times + 1 < letter.group.attempts()) {
-            anomalies.add(
+            report(
                     Anomaly.LETTER_EARLY,
                     text(letter.id) + " of " + letter.group.title() + ", worked on " + times + " times",
-                    letter.id,
-                    beganMillis(letter.id));
+                    letter.id);
         }
     }
 
@@ -453,5 +438,10 @@ public final class History {
 
     private String text(long id) {
         return ledger.text(id);
+    }
+
+    /** Records an anomaly at the time when the message was sent. */
+    private void report(Anomaly kind, String what, long id) {
+        anomalies.add(kind, what, id, beganMillis(id));
     }
 }

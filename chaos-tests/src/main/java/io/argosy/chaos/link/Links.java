@@ -5,6 +5,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,16 +22,12 @@ public final class Links implements AutoCloseable {
     /** The source ID that stands for all replicas that started before the target replica was added. */
     private static final int EARLIER = 0;
 
-    private record Pair(int from, int to) implements Comparable<Pair> {
-        @Override
-        public int compareTo(Pair other) {
-            return from == other.from ? Integer.compare(to, other.to) : Integer.compare(from, other.from);
-        }
-    }
+    private record Pair(int from, int to) {}
 
     private final Path list;
     private final IntUnaryOperator clientPort;
-    private final Map<Pair, FaultProxy> peers = new TreeMap<>();
+    private final Map<Pair, FaultProxy> peers =
+            new TreeMap<>(Comparator.comparingInt(Pair::from).thenComparingInt(Pair::to));
     private final Map<Integer, FaultProxy> clients = new TreeMap<>();
 
     /**

@@ -71,7 +71,7 @@ final class OfficialConsumers implements AutoCloseable {
                 () -> client.pushConsumer(group.title(), group.topic().title(), listener));
     }
 
-    private static byte[] body(MessageView view) {
+    static byte[] body(MessageView view) {
         byte[] body = new byte[view.getBody().remaining()];
         view.getBody().get(body);
         return body;

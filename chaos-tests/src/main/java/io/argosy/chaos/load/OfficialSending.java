@@ -17,8 +17,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.LongConsumer;
 import org.apache.rocketmq.client.apis.ClientException;
+import org.apache.rocketmq.client.apis.message.Message;
 import org.apache.rocketmq.client.apis.producer.Producer;
-import org.apache.rocketmq.client.apis.producer.SendReceipt;
 import org.apache.rocketmq.client.apis.producer.Transaction;
 import org.apache.rocketmq.client.apis.producer.TransactionChecker;
 import org.apache.rocketmq.client.apis.producer.TransactionResolution;
@@ -35,9 +35,7 @@ final class OfficialSending implements Sending {
     /** @param committing called with the message ID before a transaction is committed in response to a status check */
     OfficialSending(OfficialClient client, LongConsumer committing) throws ClientException {
         TransactionChecker checker = view -> {
-            byte[] body = new byte[view.getBody().remaining()];
-            view.getBody().get(body);
-            long id = Body.id(body).orElseThrow();
+            long id = Body.id(OfficialConsumers.body(view)).orElseThrow();
             if (!Body.commits(id)) {
                 return TransactionResolution.ROLLBACK;
             }
@@ -52,26 +50,23 @@ final class OfficialSending implements Sending {
         return EnumSet.of(Sort.PLAIN, Sort.SEQUENCE, Sort.LATER, Sort.HALF, Sort.FAILING);
     }
 
-    private static Place unknown(SendReceipt receipt) {
-        return Place.UNKNOWN;
+    private CompletableFuture<Place> send(Message message) {
+        return producer.sendAsync(message).thenApply(receipt -> Place.UNKNOWN);
     }
 
     @Override
     public CompletableFuture<Place> toQueue(int queue, byte[] body) {
-        return producer.sendAsync(OfficialClient.message(RunTopic.MAIN.title(), body))
-                .thenApply(OfficialSending::unknown);
+        return send(OfficialClient.message(RunTopic.MAIN.title(), body));
     }
 
     @Override
     public CompletableFuture<Place> toGroup(String messageGroup, byte[] body) {
-        return producer.sendAsync(OfficialClient.message(RunTopic.SEQUENCES.title(), messageGroup, body))
-                .thenApply(OfficialSending::unknown);
+        return send(OfficialClient.message(RunTopic.SEQUENCES.title(), messageGroup, body));
     }
 
     @Override
     public CompletableFuture<Place> toFail(byte[] body) {
-        return producer.sendAsync(OfficialClient.message(RunTopic.FAILING.title(), body))
-                .thenApply(OfficialSending::unknown);
+        return send(OfficialClient.message(RunTopic.FAILING.title(), body));
     }
 
     private <T> CompletableFuture<T> blocking(Callable<T> call) {
@@ -101,23 +96,14 @@ final class OfficialSending implements Sending {
         return blocking(() -> {
             Transaction transaction = producer.beginTransaction();
             producer.send(OfficialClient.message(RunTopic.MAIN.title(), body), transaction);
-            return new Half() {
-                @Override
-                public CompletableFuture<?> commit() {
-                    return blocking(() -> {
-                        transaction.commit();
-                        return true;
-                    });
+            return commit -> blocking(() -> {
+                if (commit) {
+                    transaction.commit();
+                } else {
+                    transaction.rollback();
                 }
-
-                @Override
-                public CompletableFuture<?> rollback() {
-                    return blocking(() -> {
-                        transaction.rollback();
-                        return true;
-                    });
-                }
-            };
+                return true;
+            });
         });
     }
 

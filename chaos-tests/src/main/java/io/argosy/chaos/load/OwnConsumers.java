@@ -1,5 +1,6 @@
 package io.argosy.chaos.load;
 
+import io.argosy.chaos.Patience;
 import io.argosy.chaos.history.Fact;
 import io.argosy.chaos.history.Group;
 import io.argosy.chaos.history.RunTopic;
@@ -30,6 +31,7 @@ import java.util.concurrent.locks.LockSupport;
 final class OwnConsumers implements AutoCloseable {
 
     private static final Duration INVISIBLE = Duration.ofSeconds(15);
+    private static final long RETRY_MILLIS = 50;
     private static final Duration POLL = Duration.ofSeconds(1);
     private static final long COMMIT_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long SEEK_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -93,23 +95,27 @@ final class OwnConsumers implements AutoCloseable {
                 .build());
     }
 
-    /** Backs off briefly after an error, such as a failover. Unacknowledged messages will be redelivered. */
-    private static void rest() {
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
+    /** Runs the step until this object is closed. Backs off briefly after an error, such as a failover. */
+    private void repeat(Runnable step) {
+        while (!closed) {
+            try {
+                step.run();
+            } catch (ArgosyException e) {
+                Patience.pause(RETRY_MILLIS);
+            }
+        }
+    }
+
+    static SimpleConsumer simpleConsumer(ArgosyClient client, Group group) {
+        return client.simpleConsumer(group.title())
+                .subscribe(group.topic().title())
+                .awaitDuration(Duration.ofSeconds(2))
+                .build();
     }
 
     private void receive(Random random) {
-        try (SimpleConsumer consumer = client.simpleConsumer(Group.SIMPLE.title())
-                .subscribe(RunTopic.MAIN.title())
-                .awaitDuration(Duration.ofSeconds(2))
-                .build()) {
-            while (!closed) {
-                try {
-                    take(consumer, random);
-                } catch (ArgosyException e) {
-                    rest();
-                }
-            }
+        try (SimpleConsumer consumer = simpleConsumer(client, Group.SIMPLE)) {
+            repeat(() -> take(consumer, random));
         }
     }
 
@@ -135,19 +141,8 @@ final class OwnConsumers implements AutoCloseable {
 
     private void process(Random random) {
         try (Producer producer = client.producer().build();
-                SimpleConsumer consumer = client.simpleConsumer(Group.PROCESSING.title())
-                        .subscribe(Group.PROCESSING.topic().title())
-                        .awaitDuration(Duration.ofSeconds(2))
-                        .build()) {
-            while (!closed) {
-                try {
-                    for (ReceivedMessage message : consumer.receive(8, INVISIBLE)) {
-                        process(producer, message, random);
-                    }
-                } catch (ArgosyException e) {
-                    rest();
-                }
-            }
+                SimpleConsumer consumer = simpleConsumer(client, Group.PROCESSING)) {
+            repeat(() -> consumer.receive(8, INVISIBLE).forEach(message -> process(producer, message, random)));
         }
     }
 
@@ -174,10 +169,10 @@ final class OwnConsumers implements AutoCloseable {
         return RunTopic.MAIN.place(queue.queueId());
     }
 
-    private void got(Group group, List<ReceivedMessage> messages, long askedNanos) {
+    private void got(Group group, List<ReceivedMessage> messages) {
         for (ReceivedMessage message : messages) {
             receiving.add(Fact.polled(group, reader, place(message.queue()), message.queueOffset()));
-            receiving.got(group, message.body(), askedNanos);
+            receiving.got(group, message.body(), 0);
         }
     }
 
@@ -213,14 +208,14 @@ final class OwnConsumers implements AutoCloseable {
                     // The offsets that this poll resumes from may have been requested during the previous poll.
                     resuming.askedNanos = polledNanos;
                     polledNanos = System.nanoTime();
-                    got(Group.SHARED, consumer.poll(POLL), 0);
+                    got(Group.SHARED, consumer.poll(POLL));
                     if (System.nanoTime() - committedNanos > COMMIT_NANOS) {
                         committedNanos = System.nanoTime();
                         commit(consumer);
                     }
                 } catch (ArgosyException | IllegalStateException e) {
                     // The queue may have been reassigned to another consumer.
-                    rest();
+                    Patience.pause(RETRY_MILLIS);
                 }
             }
         }
@@ -253,9 +248,9 @@ final class OwnConsumers implements AutoCloseable {
                         long end = consumer.endOffset(queue);
                         go(consumer, queue, Math.max(begin, end - random.nextInt(1_000)), false);
                     }
-                    got(Group.SEEKING, consumer.poll(POLL), 0);
+                    got(Group.SEEKING, consumer.poll(POLL));
                 } catch (ArgosyException e) {
-                    rest();
+                    Patience.pause(RETRY_MILLIS);
                 }
             }
         }

@@ -87,17 +87,7 @@ final class OwnSending implements Sending {
     @Override
     public CompletableFuture<Half> half(byte[] body) {
         return producer.sendInTransactionAsync(Message.of(RunTopic.MAIN.title(), body))
-                .thenApply(transaction -> new Half() {
-                    @Override
-                    public CompletableFuture<?> commit() {
-                        return transaction.commitAsync();
-                    }
-
-                    @Override
-                    public CompletableFuture<?> rollback() {
-                        return transaction.rollbackAsync();
-                    }
-                });
+                .thenApply(transaction -> commit -> commit ? transaction.commitAsync() : transaction.rollbackAsync());
     }
 
     @Override

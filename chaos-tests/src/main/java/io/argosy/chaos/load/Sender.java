@@ -204,7 +204,7 @@ final class Sender implements AutoCloseable {
         if (commits) {
             facts.add(Fact.ending(id, System.nanoTime()));
         }
-        var unused = (commits ? half.commit() : half.rollback()).whenComplete((nothing, failure) -> {
+        var unused = half.end(commits).whenComplete((nothing, failure) -> {
             long now = System.nanoTime();
             // Even if the commit or rollback failed, a transaction status check produces the same outcome.
             facts.add(commits ? Fact.stored(id, now) : Fact.never(id, now));

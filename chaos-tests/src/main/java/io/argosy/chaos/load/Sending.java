@@ -26,9 +26,8 @@ interface Sending extends AutoCloseable {
 
     /** A half message whose transaction is still open. */
     interface Half {
-        CompletableFuture<?> commit();
-
-        CompletableFuture<?> rollback();
+        /** Commits the transaction, or rolls it back. */
+        CompletableFuture<?> end(boolean commit);
     }
 
     Set<Sort> sorts();

@@ -68,10 +68,7 @@ public final class StuckMain implements Callable<Integer> {
                         .build();
             }
             case OFFICIAL -> OfficialConsumers.push(endpoints, Group.STUCK, body -> isDone(receiving, body));
-            case SIMPLE -> {
-                Thread thread = new Thread(() -> receive(receiving), "receive");
-                thread.start();
-            }
+            case SIMPLE -> new Thread(() -> receive(receiving), "receive").start();
         }
         while (System.in.read() >= 0) {
             // This process takes no commands and only waits for the end of its input.
@@ -84,10 +81,7 @@ public final class StuckMain implements Callable<Integer> {
     }
 
     private void receive(Receiving receiving) {
-        try (SimpleConsumer consumer = client().simpleConsumer(Group.STUCK.title())
-                .subscribe(Group.STUCK.topic().title())
-                .awaitDuration(Duration.ofSeconds(2))
-                .build()) {
+        try (SimpleConsumer consumer = OwnConsumers.simpleConsumer(client(), Group.STUCK)) {
             while (true) {
                 try {
                     for (ReceivedMessage message : consumer.receive(32, INVISIBLE)) {

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.function.IntFunction;
 
 /** Sends the initial messages of a stress workload. */
@@ -28,36 +28,34 @@ final class Filling {
 
     /** @throws IllegalStateException if any send fails, because the workload would then be smaller than intended */
     static void send(Cluster cluster, int count, IntFunction<Message> messages) throws InterruptedException {
-        try (ArgosyClient client = client(cluster);
-                Producer producer = client.producer().build()) {
-            // Allow enough sends in flight to fill batches, but few enough to fit in this process's heap.
-            all(count, 100_000, i -> producer.sendAsync(messages.apply(i)));
-        }
+        // Allow enough sends in flight to fill batches, but few enough to fit in this process's heap.
+        all(cluster, count, 100_000, (producer, i) -> producer.sendAsync(messages.apply(i)));
     }
 
     /** Sends half messages and leaves their transactions open. */
     static void begin(Cluster cluster, int count, int atOnce, IntFunction<Message> messages)
             throws InterruptedException {
-        try (ArgosyClient client = client(cluster);
-                Producer producer = client.producer().build()) {
-            all(count, atOnce, i -> producer.sendInTransactionAsync(messages.apply(i)));
-        }
+        all(cluster, count, atOnce, (producer, i) -> producer.sendInTransactionAsync(messages.apply(i)));
     }
 
-    private static void all(int count, int atOnce, Function<Integer, CompletableFuture<?>> send)
+    private static void all(
+            Cluster cluster, int count, int atOnce, BiFunction<Producer, Integer, CompletableFuture<?>> send)
             throws InterruptedException {
         Semaphore room = new Semaphore(atOnce);
         AtomicInteger failed = new AtomicInteger();
-        for (int i = 0; i < count; i++) {
-            room.acquire();
-            var unused = send.apply(i).whenComplete((receipt, failure) -> {
-                if (failure != null) {
-                    failed.incrementAndGet();
-                }
-                room.release();
-            });
+        try (ArgosyClient client = client(cluster);
+                Producer producer = client.producer().build()) {
+            for (int i = 0; i < count; i++) {
+                room.acquire();
+                var unused = send.apply(producer, i).whenComplete((receipt, failure) -> {
+                    if (failure != null) {
+                        failed.incrementAndGet();
+                    }
+                    room.release();
+                });
+            }
+            room.acquire(atOnce);
         }
-        room.acquire(atOnce);
         if (failed.get() > 0) {
             throw new IllegalStateException(failed + " of " + count + " messages were not stored");
         }

@@ -3,7 +3,6 @@ package io.argosy.chaos.loads;
 import io.argosy.chaos.Cluster;
 import io.argosy.chaos.OwnCluster;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -32,8 +31,6 @@ public final class Loads implements Callable<Integer> {
 
     private static final Duration LOOK = Duration.ofSeconds(1);
 
-    private final PrintStream out = System.out;
-
     @Mixin
     private OwnCluster own = new OwnCluster();
 
@@ -49,16 +46,7 @@ public final class Loads implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        out.printf(
-                Locale.ROOT,
-                "%-13s %6s  %-7s %7s  %-13s %-13s %s%n",
-                "load",
-                "took s",
-                "ended",
-                "leaders",
-                "heap MiB",
-                "resident MiB",
-                "what came of it");
+        printRow("load", "took s", "ended", "leaders", "heap MiB", "resident MiB", "what came of it");
         boolean good = true;
         boolean first = true;
         for (Heavy heavy : one == null ? List.of(Heavy.values()) : List.of(one)) {
@@ -94,16 +82,9 @@ public final class Loads implements Callable<Integer> {
             thread.shutdownNow();
         }
         replicas.look();
-        out.printf(
-                Locale.ROOT,
-                "%-13s %6d  %-7s %7s  %-13s %-13s %s%n",
-                heavy,
-                Duration.ofNanos(System.nanoTime() - begunNanos).toSeconds(),
-                replicas.ended(),
-                "+" + replicas.leaderChanges(),
-                replicas.heapMib(),
-                replicas.residentMib(),
-                outcome);
+        long seconds = Duration.ofNanos(System.nanoTime() - begunNanos).toSeconds();
+        String leaders = "+" + replicas.leaderChanges();
+        printRow(heavy, seconds, replicas.ended(), leaders, replicas.heapMib(), replicas.residentMib(), outcome);
         return done && replicas.good();
     }
 
@@ -121,5 +102,9 @@ public final class Loads implements Callable<Integer> {
                 }
             }
         }
+    }
+
+    private static void printRow(Object... cells) {
+        System.out.printf(Locale.ROOT, "%-13s %6s  %-7s %7s  %-13s %-13s %s%n", cells);
     }
 }

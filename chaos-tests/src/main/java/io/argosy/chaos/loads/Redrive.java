@@ -23,26 +23,26 @@ final class Redrive implements Load {
     public String run(Cluster cluster) throws Exception {
         cluster.argosy("group", "create", "failing", "--attempts", "1");
         Filling.send(cluster, LETTERS, i -> Message.of("work", Filling.smallBody()));
-        AtomicInteger failures = new AtomicInteger();
-        int letters = receive(cluster, "failing", "work", LETTERS, ConsumeResult.FAILURE, failures);
+
+        int letters = receive(cluster, "failing", "work", LETTERS, ConsumeResult.FAILURE);
         Cluster.ScriptResult sentBack = cluster.argosyResult("dlq", "redrive", "failing", "--timeout", "90s");
-        AtomicInteger successes = new AtomicInteger();
-        int again = receive(cluster, "failing", "work", LETTERS, ConsumeResult.SUCCESS, successes);
+
+        int again = receive(cluster, "failing", "work", LETTERS, ConsumeResult.SUCCESS);
 
         cluster.argosy("topic", "create", "wide", "--queues", Integer.toString(QUEUES));
         Filling.send(
                 cluster,
                 QUEUES,
                 i -> Message.builder("wide", Filling.smallBody()).queueIndex(i).build());
-        int wide = receive(cluster, "reading", "wide", QUEUES, ConsumeResult.SUCCESS, new AtomicInteger());
+        int wide = receive(cluster, "reading", "wide", QUEUES, ConsumeResult.SUCCESS);
         return letters + " letters, " + again + " came back"
                 + (sentBack.exitCode() == 0 ? "" : " (the command ended with " + sentBack.exitCode() + ")") + "; "
                 + wide
                 + " of " + QUEUES + " queues read";
     }
 
-    private static int receive(
-            Cluster cluster, String group, String topic, int wanted, ConsumeResult result, AtomicInteger got) {
+    private static int receive(Cluster cluster, String group, String topic, int wanted, ConsumeResult result) {
+        AtomicInteger got = new AtomicInteger();
         // Closing the client also closes the consumer.
         try (ArgosyClient client = Filling.client(cluster)) {
             PushConsumer unused = client.pushConsumer(group)

@@ -6,12 +6,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 
 /** Samples the replica processes for exits, leader changes and peak memory use. Not thread-safe. */
 final class Replicas {
@@ -111,10 +111,8 @@ final class Replicas {
     }
 
     private static String mib(long[] values, int unit) {
-        List<String> all = new ArrayList<>();
-        for (long value : values) {
-            all.add(String.format(Locale.ROOT, "%d", value / unit));
-        }
-        return String.join(" ", all);
+        return LongStream.of(values)
+                .mapToObj(value -> Long.toString(value / unit))
+                .collect(Collectors.joining(" "));
     }
 }

@@ -13,74 +13,28 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.IntStream;
 
-/** Gives a fault access to the cluster, its network proxies, the client processes and the history. */
-final class Arena {
+/**
+ * Gives a fault access to the cluster, its network proxies, the client processes and the history.
+ *
+ * @param client an Argosy client that runs in this process
+ * @param random chooses the targets and durations of faults
+ * @param groups the consumer groups that take part in the run
+ */
+record Arena(
+        Cluster cluster,
+        Members membership,
+        Links links,
+        Clients clients,
+        Observer observer,
+        ArgosyClient client,
+        Random random,
+        Set<Group> groups) {
 
     /** The minimum duration of a fault. A shorter fault might not cause a leader change. */
     private static final int LASTS_MILLIS = 4_000;
 
     private static final Duration ELECTION = Duration.ofSeconds(10);
-
-    private final Cluster cluster;
-    private final Links links;
-    private final Clients clients;
-    private final Observer observer;
-    private final ArgosyClient client;
-    private final Random random;
-    private final Set<Group> groups;
-    private final List<Integer> members = new CopyOnWriteArrayList<>();
-    private int newest;
-
-    /**
-     * @param random chooses the targets and durations of faults
-     * @param groups the consumer groups that take part in the run
-     */
-    Arena(
-            Cluster cluster,
-            Links links,
-            Clients clients,
-            Observer observer,
-            ArgosyClient client,
-            Random random,
-            Set<Group> groups) {
-        this.cluster = cluster;
-        this.links = links;
-        this.clients = clients;
-        this.observer = observer;
-        this.client = client;
-        this.random = random;
-        this.groups = groups;
-        this.newest = cluster.nodes();
-        IntStream.rangeClosed(1, newest).forEach(members::add);
-    }
-
-    Cluster cluster() {
-        return cluster;
-    }
-
-    Links links() {
-        return links;
-    }
-
-    /** Returns an Argosy client that runs in this process. */
-    ArgosyClient client() {
-        return client;
-    }
-
-    Clients clients() {
-        return clients;
-    }
-
-    Observer observer() {
-        return observer;
-    }
-
-    Random random() {
-        return random;
-    }
 
     /** Returns whether the message has been delivered to the {@link Group#STUCK} consumer group. */
     boolean came(long id) {
@@ -88,14 +42,9 @@ final class Arena {
         return observer.history().came(Group.STUCK, id);
     }
 
-    /** Returns the consumer groups that take part in the run. */
-    Set<Group> groups() {
-        return groups;
-    }
-
     /** Returns the IDs of the current members of the Raft group. */
     List<Integer> members() {
-        return List.copyOf(members);
+        return membership.get();
     }
 
     int leader() {
@@ -109,7 +58,7 @@ final class Arena {
 
     /** Returns the current leader, or empty if no responsive replica is the leader. */
     OptionalInt findLeader() {
-        return members.stream()
+        return members().stream()
                 .mapToInt(Integer::intValue)
                 .filter(cluster::leads)
                 .findFirst();
@@ -117,7 +66,7 @@ final class Arena {
 
     /** Returns all replicas except the given one, in random order. */
     List<Integer> followers(int leader) {
-        List<Integer> others = new ArrayList<>(members);
+        List<Integer> others = new ArrayList<>(members());
         others.remove((Integer) leader);
         Collections.shuffle(others, random);
         return others;
@@ -129,17 +78,13 @@ final class Arena {
 
     /** Allocates an ID for a new replica and creates its proxies. */
     int newReplica() {
-        newest++;
-        links.add(newest);
-        return newest;
-    }
-
-    void joined(int replica) {
-        members.add(replica);
+        int replica = membership.newId();
+        links.add(replica);
+        return replica;
     }
 
     void left(int replica) {
-        members.remove((Integer) replica);
+        membership.remove(replica);
         links.remove(replica);
     }
 
@@ -155,7 +100,7 @@ final class Arena {
     /** Waits for another replica to become the leader, and throws {@link NoEffect} if none does. */
     void requireDeposed(int leader) {
         if (!Patience.comes(
-                ELECTION, () -> members.stream().anyMatch(replica -> replica != leader && cluster.leads(replica)))) {
+                ELECTION, () -> members().stream().anyMatch(replica -> replica != leader && cluster.leads(replica)))) {
             throw new NoEffect("no other replica took the place of replica " + leader);
         }
     }

@@ -29,8 +29,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
-import java.util.stream.IntStream;
 
 /**
  * Executes one chaos run: starts the clients, injects faults repeatedly, waits for outstanding deliveries, and checks
@@ -76,7 +74,7 @@ final class Campaign {
     private final PrintStream out;
     private final List<Struck> struck = new ArrayList<>();
     /** Supplies the current replica IDs, which faults can change. */
-    private volatile Supplier<List<Integer>> members;
+    private final Members members;
     /** A failure detected outside the history check. */
     private Optional<String> wrong = Optional.empty();
 
@@ -98,7 +96,7 @@ final class Campaign {
         this.orders = orders;
         this.scenario = orders.scenario;
         this.out = out;
-        this.members = () -> IntStream.rangeClosed(1, cluster.nodes()).boxed().toList();
+        this.members = new Members(cluster.nodes());
     }
 
     /** Executes the run, stops the cluster and returns the result. */
@@ -130,11 +128,12 @@ final class Campaign {
         Optional<String> brokenOff = Optional.empty();
         try (ArgosyClient client =
                         ArgosyClient.builder().endpoints(cluster.endpoints()).build();
-                Elections elections = new Elections(cluster, () -> members.get(), observer.history());
+                Elections elections = new Elections(cluster, members, observer.history());
                 Reading reading = new Reading(client, observer.history(), scenario.trims())) {
             try (Clients clients = new Clients(cluster.folder().toAbsolutePath(), work, observer)) {
-                Arena arena = new Arena(cluster, links, clients, observer, client, new Random(orders.seed), groups);
-                members = arena::members;
+                Arena arena =
+                        new Arena(cluster, members, links, clients, observer, client, new Random(orders.seed), groups);
+
                 if (clients.count() == 0) {
                     throw new IllegalStateException("this scenario needs the official client");
                 }

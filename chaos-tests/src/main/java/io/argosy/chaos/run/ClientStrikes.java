@@ -9,15 +9,8 @@ final class ClientStrikes {
     static final Strike KILL_CLIENT = new Strike(
             "kill -9 of a client", Kind.CLIENT, arena -> arena.clients().kill(any(arena)));
 
-    static final Strike PAUSE_CLIENT = new Strike("SIGSTOP of a client", Kind.CLIENT, arena -> {
-        int client = any(arena);
-        arena.clients().pause(client);
-        try {
-            arena.last();
-        } finally {
-            arena.clients().resume(client);
-        }
-    });
+    static final Strike PAUSE_CLIENT = new Strike(
+            "SIGSTOP of a client", Kind.CLIENT, arena -> arena.clients().whilePaused(any(arena), arena::last));
 
     /**
      * Suspends a client for longer than both the first transaction status check and the reassignment of its queues
@@ -25,14 +18,10 @@ final class ClientStrikes {
      */
     static final Strike ZOMBIE =
             new Strike("a client stands still for 16 s, and the leader dies meanwhile", Kind.CLIENT, arena -> {
-                int client = any(arena);
-                arena.clients().pause(client);
-                try {
+                arena.clients().whilePaused(any(arena), () -> {
                     ProcessStrikes.KILL_LEADER.action().run(arena);
                     Patience.pause(12_000);
-                } finally {
-                    arena.clients().resume(client);
-                }
+                });
             });
 
     private ClientStrikes() {}

@@ -7,9 +7,7 @@ import io.argosy.chaos.history.RunTopic;
 import io.argosy.chaos.history.Sort;
 import io.argosy.chaos.load.LoadMain;
 import io.argosy.chaos.run.Observer.Library;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
@@ -61,23 +59,16 @@ final class Clients implements AutoCloseable {
         private int number;
         private Process process;
         private PrintStream words;
-        private long pausedNanos;
 
         private Client(IntFunction<Process> starts, int number) {
             this.starts = starts;
-            this.number = number;
-            this.process = starts.apply(number);
-            this.words = words(process);
+            start(number);
         }
 
-        private static PrintStream words(Process process) {
-            return new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8);
-        }
-
-        private void startAgain(int newNumber) {
+        private void start(int newNumber) {
             number = newNumber;
             process = starts.apply(newNumber);
-            words = words(process);
+            words = new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8);
         }
     }
 
@@ -246,18 +237,20 @@ final class Clients implements AutoCloseable {
             Thread.currentThread().interrupt();
         }
         observer.history().clientDied(client.number, System.nanoTime());
-        client.startAgain(newNumber());
+        client.start(newNumber());
     }
 
-    void pause(int index) {
-        clients.get(index).pausedNanos = System.nanoTime();
-        signal("STOP", clients.get(index).process);
-    }
-
-    void resume(int index) {
+    /** Suspends a client with SIGSTOP for as long as the action runs. */
+    void whilePaused(int index, Runnable action) {
         Client client = clients.get(index);
-        signal("CONT", client.process);
-        observer.history().clientStoodStill(client.number, client.pausedNanos, System.nanoTime());
+        long pausedNanos = System.nanoTime();
+        signal("STOP", client.process);
+        try {
+            action.run();
+        } finally {
+            signal("CONT", client.process);
+            observer.history().clientStoodStill(client.number, pausedNanos, System.nanoTime());
+        }
     }
 
     private static void signal(String name, Process process) {
@@ -284,10 +277,8 @@ final class Clients implements AutoCloseable {
     void settle() {
         clients.forEach(client -> client.words.println("settle"));
         for (Client client : clients) {
-            BufferedReader answers =
-                    new BufferedReader(new InputStreamReader(client.process.getInputStream(), StandardCharsets.UTF_8));
             // Skip any output from the client libraries.
-            if (answers.lines().noneMatch("settled"::equals)) {
+            if (client.process.inputReader(StandardCharsets.UTF_8).lines().noneMatch("settled"::equals)) {
                 throw new IllegalStateException(
                         "a client ended before its sends had an outcome; see its log in " + folder);
             }

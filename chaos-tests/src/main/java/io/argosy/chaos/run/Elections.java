@@ -2,11 +2,9 @@ package io.argosy.chaos.run;
 
 import io.argosy.chaos.Cluster;
 import io.argosy.chaos.history.History;
-import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 
 /**
  * Records every leader election in the history, including those caused by machine load rather than by an injected
@@ -17,13 +15,13 @@ final class Elections implements AutoCloseable {
     private static final long LOOK_MILLIS = 1_000;
 
     private final Cluster cluster;
-    private final Supplier<List<Integer>> members;
+    private final Members members;
     private final History history;
     private final ScheduledExecutorService looking = Executors.newSingleThreadScheduledExecutor();
     private long term;
     private long lookedNanos = System.nanoTime();
 
-    Elections(Cluster cluster, Supplier<List<Integer>> members, History history) {
+    Elections(Cluster cluster, Members members, History history) {
         this.cluster = cluster;
         this.members = members;
         this.history = history;

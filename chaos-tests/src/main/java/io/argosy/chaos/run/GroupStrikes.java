@@ -68,7 +68,7 @@ final class GroupStrikes {
     private static int add(Arena arena) {
         int added = arena.newReplica();
         arena.cluster().add(added);
-        arena.joined(added);
+        arena.membership().add(added);
         return added;
     }
 
@@ -76,7 +76,7 @@ final class GroupStrikes {
         int added = arena.newReplica();
         arena.cluster().replace(old, added);
         arena.left(old);
-        arena.joined(added);
+        arena.membership().add(added);
     }
 
     /** Returns a rolling restart into another release, followers first. */

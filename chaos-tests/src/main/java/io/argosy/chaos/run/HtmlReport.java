@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /** Writes a run's result, timeline, write gaps, faults and anomalies as a self-contained HTML page. */
 final class HtmlReport {
@@ -61,12 +63,16 @@ final class HtmlReport {
                 .replace("\"", "&quot;");
     }
 
-    private static String number(long value) {
-        return String.format(Locale.ROOT, "%,d", value);
+    /** Returns the table cells of the given numbers. */
+    private static String cells(long... values) {
+        return LongStream.of(values)
+                .mapToObj(value -> String.format(Locale.ROOT, "<td class=n>%,d</td>", value))
+                .collect(Collectors.joining());
     }
 
-    private static String cell(long value) {
-        return "<td class=n>" + number(value) + "</td>";
+    @SuppressWarnings("AnnotateFormatMethod") // The annotation is not a dependency of this module.
+    private void append(String format, Object... arguments) {
+        page.append(String.format(Locale.ROOT, format, arguments));
     }
 
     private String page() {
@@ -75,10 +81,7 @@ final class HtmlReport {
         page.append("<h1>").append(text(title)).append(": <span class=").append(outcome.isGood() ? "good" : "bad");
         page.append(outcome.isGood() ? ">passed" : ">failed").append("</span></h1>\n<p>");
         page.append(text(outcome.scenario().title())).append("</p>\n");
-        outcome.brokenOff()
-                .ifPresent(why -> page.append("<p class=bad>Broken off: ")
-                        .append(text(why))
-                        .append("</p>\n"));
+        outcome.brokenOff().ifPresent(why -> append("<p class=bad>Broken off: %s</p>\n", text(why)));
         totals();
         chart("Acknowledged per second", (library, second) -> timeline.count(library, second), false);
         chart(
@@ -96,19 +99,8 @@ final class HtmlReport {
         page.append(
                 "<table><tr><th class=n>sent<th class=n>acknowledged<th class=n>failed or taken back<th class=n>unknown"
                         + "<th class=n>delivered<th class=n>again<th class=n>faults<th class=n>new leaders<th class=n>seconds</tr>\n<tr>");
-        for (long value : new long[] {
-            totals.sent(),
-            totals.stored(),
-            totals.failed(),
-            totals.unknown(),
-            totals.delivered(),
-            totals.again(),
-            outcome.struck().size(),
-            outcome.failovers(),
-            outcome.seconds()
-        }) {
-            page.append(cell(value));
-        }
+        page.append(cells(totals.sent(), totals.stored(), totals.failed(), totals.unknown(), totals.delivered()));
+        page.append(cells(totals.again(), outcome.struck().size(), outcome.failovers(), outcome.seconds()));
         page.append("</tr></table>\n<p>Replicas: ").append(text(outcome.logs())).append("</p>\n");
     }
 
@@ -135,42 +127,30 @@ final class HtmlReport {
         for (Struck done : outcome.struck()) {
             double x = done.beginMillis() / 1000.0 / seconds * WIDTH;
             double width = Math.max(2, (done.endMillis() - done.beginMillis()) / 1000.0 / seconds * WIDTH);
-            page.append(String.format(
-                    Locale.ROOT,
+            append(
                     "<rect x=\"%.1f\" y=\"0\" width=\"%.1f\" height=\"%d\" fill=\"#e8c4c0\"><title>%s, %d s</title></rect>%n",
-                    x,
-                    width,
-                    HEIGHT,
-                    text(done.strike().name()),
-                    done.beginMillis() / 1000));
+                    x, width, HEIGHT, text(done.strike().name()), done.beginMillis() / 1000);
         }
         for (Library library : libraries()) {
             page.append("<polyline fill=none stroke-width=1.5 stroke=\"").append(COLOURS.get(library));
             page.append("\" points=\"");
             for (int second = 0; second < timeline.seconds(); second++) {
-                page.append(String.format(
-                        Locale.ROOT,
+                append(
                         "%.1f,%.1f ",
                         (second + 0.5) / seconds * WIDTH,
-                        HEIGHT - scale.applyAsDouble(reading.at(library, second)) / top * (HEIGHT - 10)));
+                        HEIGHT - scale.applyAsDouble(reading.at(library, second)) / top * (HEIGHT - 10));
             }
             page.append("\"/>\n");
         }
-        page.append(String.format(
-                Locale.ROOT,
+        append(
                 "<text x=4 y=12 font-size=11>%,.0f</text><text x=4 y=%d font-size=11>0 s</text>"
                         + "<text x=%d y=%d font-size=11 text-anchor=end>%,d s</text></svg>%n",
-                max,
-                HEIGHT + 14,
-                WIDTH - 4,
-                HEIGHT + 14,
-                seconds));
+                max, HEIGHT + 14, WIDTH - 4, HEIGHT + 14, seconds);
         page.append("<p>");
-        libraries()
-                .forEach(library -> page.append("<span style=\"color:")
-                        .append(COLOURS.get(library))
-                        .append("\">&#9632;</span> ")
-                        .append(library == Library.ARGOSY ? "Argosy's client " : "the official client "));
+        for (Library library : libraries()) {
+            String name = library == Library.ARGOSY ? "Argosy's client" : "the official client";
+            page.append("<span style=\"color:" + COLOURS.get(library) + "\">&#9632;</span> " + name + " ");
+        }
         page.append("<span style=\"color:#e8c4c0\">&#9632;</span> a fault goes on</p>\n");
     }
 
@@ -178,31 +158,21 @@ final class HtmlReport {
         page.append("<h2>Longest time without an acknowledgement, ms</h2>\n<table><tr><th>fault<th>client"
                 + "<th class=n>times<th class=n>p50<th class=n>p99<th class=n>max</tr>\n");
         outcome.gaps()
-                .forEach((name, byLibrary) -> byLibrary.forEach((library, gaps) -> page.append("<tr><td>")
-                        .append(text(name))
-                        .append("<td>")
-                        .append(library.name().toLowerCase(Locale.ROOT))
-                        .append(cell(gaps.count()))
-                        .append(cell(gaps.p50()))
-                        .append(cell(gaps.p99()))
-                        .append(cell(gaps.max()))
-                        .append("</tr>\n")));
+                .forEach((name, byLibrary) -> byLibrary.forEach((library, gaps) -> {
+                    append("<tr><td>%s<td>%s", text(name), library.name().toLowerCase(Locale.ROOT));
+                    append("%s</tr>\n", cells(gaps.count(), gaps.p50(), gaps.p99(), gaps.max()));
+                }));
         page.append("</table>\n");
     }
 
     private void faults() {
         page.append("<h2>Faults</h2>\n<table><tr><th class=n>at, s<th class=n>for, ms<th>fault<th>effect</tr>\n");
         for (Struck done : outcome.struck()) {
-            page.append("<tr>")
-                    .append(cell(done.beginMillis() / 1000))
-                    .append(cell(done.endMillis() - done.beginMillis()))
-                    .append("<td>")
-                    .append(text(done.strike().name()))
-                    .append("<td>")
-                    .append(done.idle()
-                            .map(why -> "<span class=bad>none: " + text(why) + "</span>")
-                            .orElse(done.newLeader() ? "a new leader" : ""))
-                    .append("</tr>\n");
+            String times = cells(done.beginMillis() / 1000, done.endMillis() - done.beginMillis());
+            String effect = done.idle()
+                    .map(why -> "<span class=bad>none: " + text(why) + "</span>")
+                    .orElse(done.newLeader() ? "a new leader" : "");
+            append("<tr>%s<td>%s<td>%s</tr>\n", times, text(done.strike().name()), effect);
         }
         page.append("</table>\n");
     }
@@ -215,24 +185,16 @@ final class HtmlReport {
         }
         page.append("<table><tr><th>kind<th class=n>times<th>meaning</tr>\n");
         for (Anomaly kind : Anomaly.values()) {
-            if (outcome.anomalies().count(kind) > 0) {
-                page.append("<tr><td>")
-                        .append(text(TextReport.words(kind)))
-                        .append(cell(outcome.anomalies().count(kind)))
-                        .append("<td>")
-                        .append(text(kind.meaning()))
-                        .append("</tr>\n");
+            long count = outcome.anomalies().count(kind);
+            if (count > 0) {
+                append("<tr><td>%s%s<td>%s</tr>\n", text(TextReport.words(kind)), cells(count), text(kind.meaning()));
             }
         }
         page.append("</table>\n");
         for (Anomalies.Example example : outcome.anomalies().examples()) {
-            page.append("<p><b>")
-                    .append(text(TextReport.words(example.kind())))
-                    .append("</b>: ")
-                    .append(text(example.what() + TextReport.around(outcome, example)))
-                    .append("</p>\n<pre>")
-                    .append(text(String.join("\n", evidence.getOrDefault(example.id(), List.of()))))
-                    .append("</pre>\n");
+            String what = example.what() + TextReport.around(outcome, example);
+            append("<p><b>%s</b>: %s</p>\n", text(TextReport.words(example.kind())), text(what));
+            append("<pre>%s</pre>\n", text(String.join("\n", evidence.getOrDefault(example.id(), List.of()))));
         }
     }
 }

@@ -49,13 +49,9 @@ final class MachineStrikes {
     /** Fills the leader's disk. The leader must transfer leadership to a replica with free space and keep running. */
     static final Strike FULL_DISK = new Strike("the leader's disk is full", Kind.DISK, arena -> {
         int leader = arena.leader();
-        suffer(
-                arena,
-                leader,
-                Trouble.Kind.FULL,
-                0,
-                () -> Patience.await(
-                        "another replica leads", () -> !arena.cluster().leads(leader)));
+        Runnable awaitElection = () ->
+                Patience.await("another replica leads", () -> !arena.cluster().leads(leader));
+        suffer(arena, leader, Trouble.Kind.FULL, 0, awaitElection);
         arena.awaitReady(leader);
     });
 

@@ -19,10 +19,7 @@ final class NetworkStrikes {
                 cut(
                         arena,
                         leader,
-                        Stream.concat(
-                                        arena.links().toReplica(leader).stream(),
-                                        arena.links().fromReplica(leader).stream())
-                                .toList());
+                        both(arena.links().toReplica(leader), arena.links().fromReplica(leader)));
             });
 
     static final Strike DEAF_LEADER =
@@ -42,9 +39,7 @@ final class NetworkStrikes {
         int one = followers.get(0);
         int other = followers.get(1);
         // Followers rarely talk to each other, so do not require that any bytes were blocked.
-        List<Way> ways = Stream.concat(
-                        arena.links().between(one, other).stream(), arena.links().between(other, one).stream())
-                .toList();
+        List<Way> ways = both(arena.links().between(one, other), arena.links().between(other, one));
         ways.forEach(Way::hold);
         arena.last();
         ways.forEach(Way::letGo);
@@ -121,5 +116,9 @@ final class NetworkStrikes {
         if (hindered == 0) {
             throw new NoEffect("no byte was held up");
         }
+    }
+
+    private static List<Way> both(List<Way> one, List<Way> other) {
+        return Stream.concat(one.stream(), other.stream()).toList();
     }
 }

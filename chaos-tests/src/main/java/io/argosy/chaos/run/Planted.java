@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import javax.tools.JavaCompiler;
 import javax.tools.ToolProvider;
 
@@ -23,36 +24,16 @@ record Planted(
     /** Parses {@code faults.txt}, whose header describes the format. */
     static List<Planted> all(Path home) throws IOException {
         List<Planted> all = new ArrayList<>();
-        Optional<String[]> head = Optional.empty();
-        String file = "";
-        StringBuilder from = new StringBuilder();
-        StringBuilder to = new StringBuilder();
-        List<String> lines =
-                new ArrayList<>(Files.readAllLines(home.resolve("chaos-tests/src/main/planted/faults.txt")));
-        lines.add("== end");
-        for (String line : lines) {
-            if (line.startsWith("== ")) {
-                if (head.isPresent()) {
-                    String[] words = head.get();
-                    all.add(new Planted(
-                            words[0],
-                            Scenario.valueOf(words[1]),
-                            words[2].equals("LOGS") ? Optional.empty() : Optional.of(Anomaly.valueOf(words[2])),
-                            words[3],
-                            file,
-                            withoutEnd(from),
-                            withoutEnd(to)));
-                }
-                head = Optional.of(line.substring(3).split(" \\| "));
-                from.setLength(0);
-                to.setLength(0);
-            } else if (head.isPresent() && line.startsWith("@ ")) {
-                file = line.substring(2);
-            } else if (head.isPresent() && line.startsWith("-")) {
-                from.append(line.substring(1)).append('\n');
-            } else if (head.isPresent() && line.startsWith("+")) {
-                to.append(line.substring(1)).append('\n');
-            }
+        List<String> lines = Files.readAllLines(home.resolve("chaos-tests/src/main/planted/faults.txt"));
+        String[] entries = String.join("\n", lines).split("(?m)^== ", -1);
+        // The text before the first entry describes the format.
+        for (int i = 1; i < entries.length; i++) {
+            String entry = entries[i];
+            String[] head = entry.lines().findFirst().orElseThrow().split(" \\| ", -1);
+            Optional<Anomaly> sign = head[2].equals("LOGS") ? Optional.empty() : Optional.of(Anomaly.valueOf(head[2]));
+            String from = marked(entry, "-");
+            String to = marked(entry, "+");
+            all.add(new Planted(head[0], Scenario.valueOf(head[1]), sign, head[3], marked(entry, "@ "), from, to));
         }
         return all;
     }
@@ -70,8 +51,12 @@ record Planted(
         return String.join(", ", all(home).stream().map(Planted::name).toList());
     }
 
-    private static String withoutEnd(StringBuilder lines) {
-        return lines.isEmpty() ? "" : lines.substring(0, lines.length() - 1);
+    /** Returns the lines of an entry that start with the marker, without the marker. */
+    private static String marked(String entry, String marker) {
+        return entry.lines()
+                .filter(line -> line.startsWith(marker))
+                .map(line -> line.substring(marker.length()))
+                .collect(Collectors.joining("\n"));
     }
 
     /** Returns the source text with the bug applied. */
@@ -98,22 +83,11 @@ record Planted(
                 .orElseThrow(
                         () -> new IllegalStateException("planted faults need a JDK, and this Java has no compiler"));
         StringWriter problems = new StringWriter();
-        boolean fine = compiler.getTask(
-                        problems,
-                        null,
-                        null,
-                        List.of(
-                                "-proc:none",
-                                "-nowarn",
-                                "-implicit:none",
-                                "-cp",
-                                System.getProperty("java.class.path"),
-                                "-d",
-                                classes.toString()),
-                        null,
-                        compiler.getStandardFileManager(null, null, null).getJavaFileObjects(source))
-                .call();
-        if (!fine) {
+        String classPath = System.getProperty("java.class.path");
+        List<String> options =
+                List.of("-proc:none", "-nowarn", "-implicit:none", "-cp", classPath, "-d", classes.toString());
+        var sources = compiler.getStandardFileManager(null, null, null).getJavaFileObjects(source);
+        if (!compiler.getTask(problems, null, null, options, null, sources).call()) {
             throw new IllegalStateException("planted fault " + name + " does not compile:\n" + problems);
         }
         return classes;

@@ -7,17 +7,11 @@ import java.util.List;
 /** Faults that kill or suspend broker processes. With {@code ForgetfulDisk}, a kill simulates a power failure. */
 final class ProcessStrikes {
 
-    static final Strike KILL_LEADER = new Strike("kill -9 of the leader", Kind.KILL, arena -> {
-        int leader = arena.leader();
-        arena.cluster().kill(leader);
-        arena.cluster().restart(leader);
-    });
+    static final Strike KILL_LEADER =
+            new Strike("kill -9 of the leader", Kind.KILL, arena -> killAndRestart(arena, arena.leader()));
 
-    static final Strike KILL_FOLLOWER = new Strike("kill -9 of a follower", Kind.KILL, arena -> {
-        int follower = arena.follower();
-        arena.cluster().kill(follower);
-        arena.cluster().restart(follower);
-    });
+    static final Strike KILL_FOLLOWER =
+            new Strike("kill -9 of a follower", Kind.KILL, arena -> killAndRestart(arena, arena.follower()));
 
     static final Strike KILL_ALL = new Strike("kill -9 of all replicas", Kind.KILL, ProcessStrikes::stopAll);
 
@@ -87,5 +81,10 @@ final class ProcessStrikes {
     private static void stopAll(Arena arena) {
         arena.cluster().script("kill", "all");
         arena.cluster().script("restart", "all");
+    }
+
+    private static void killAndRestart(Arena arena, int replica) {
+        arena.cluster().kill(replica);
+        arena.cluster().restart(replica);
     }
 }

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 
 /** Reads the contents of all queues at the end of a run and adds them to the history. */
 final class Reading implements AutoCloseable {
@@ -130,13 +131,10 @@ final class Reading implements AutoCloseable {
         for (QueueRef queue : queuesOf(Group.RESULTS)) {
             long begin = reader.beginningOffset(queue);
             whole &= begin == 0;
-            long unused = toEnd(
-                    reader,
+            addFacts(
                     queue,
                     begin,
-                    result -> Body.id(result.body())
-                            .ifPresent(id -> history.add(Fact.delivered(
-                                    Group.PROCESSING, id, 0, System.nanoTime(), System.currentTimeMillis()))));
+                    id -> Fact.delivered(Group.PROCESSING, id, 0, System.nanoTime(), System.currentTimeMillis()));
         }
         return whole;
     }
@@ -164,13 +162,14 @@ final class Reading implements AutoCloseable {
     void letters() {
         for (Group group : Group.values()) {
             for (QueueRef queue : queuesOf(LETTERS + group.title())) {
-                long unused = toEnd(
-                        reader,
-                        queue,
-                        reader.beginningOffset(queue),
-                        letter -> Body.id(letter.body()).ifPresent(id -> history.add(Fact.letter(group, id))));
+                addFacts(queue, reader.beginningOffset(queue), id -> Fact.letter(group, id));
             }
         }
+    }
+
+    /** Reads the queue to its end, and adds a fact to the history for each intact message. */
+    private void addFacts(QueueRef queue, long from, LongFunction<Fact> fact) {
+        toEnd(reader, queue, from, message -> Body.id(message.body()).ifPresent(id -> history.add(fact.apply(id))));
     }
 
     @Override

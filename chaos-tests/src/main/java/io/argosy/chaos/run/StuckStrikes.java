@@ -5,6 +5,7 @@ import io.argosy.chaos.history.Body;
 import io.argosy.chaos.history.Fact;
 import io.argosy.chaos.history.Group;
 import io.argosy.chaos.history.History;
+import io.argosy.chaos.history.RunTopic;
 import io.argosy.chaos.history.Sort;
 import io.argosy.chaos.load.StuckMain;
 import io.argosy.chaos.load.StuckMain.Way;
@@ -14,6 +15,7 @@ import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
+import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SendReceipt;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -43,21 +45,13 @@ final class StuckStrikes {
                 try (Consumer consumer = new Consumer(arena, line, Way.PUSH, false)) {
                     Patience.await("the consumer has the message", () -> arena.came(line.stuck));
                     // Record the delivery as failed, because the move revokes it.
-                    arena.observer()
-                            .history()
-                            .add(Fact.failed(Group.STUCK, line.stuck, System.nanoTime())
-                                    .by(consumer.number));
-                    Place place = place(arena, line.stuck);
-                    String unused = arena.cluster()
-                            .argosy(
-                                    "dlq",
-                                    "move",
-                                    Group.STUCK.title(),
-                                    Group.STUCK.topic().title(),
-                                    Integer.toString(place.queue),
-                                    Long.toString(place.offset));
-                    boolean unusedToo =
-                            Patience.comes(GOES_ON, () -> line.waiting.stream().allMatch(arena::came));
+                    Fact failed = Fact.failed(Group.STUCK, line.stuck, System.nanoTime());
+                    arena.observer().history().add(failed.by(consumer.number));
+                    ReceivedMessage message = find(arena, line.stuck);
+                    String queue = Integer.toString(message.queue().queueId());
+                    String offset = Long.toString(message.queueOffset());
+                    arena.cluster().argosy("dlq", "move", Group.STUCK.title(), RunTopic.STUCK.title(), queue, offset);
+                    boolean unusedToo = Patience.comes(GOES_ON, () -> line.wasReleased(arena));
                 }
             });
 
@@ -72,21 +66,23 @@ final class StuckStrikes {
     private StuckStrikes() {}
 
     /** The IDs of a poison message and of the messages behind it in its message group. */
-    private record Line(long stuck, List<Long> waiting) {}
-
-    private record Place(int queue, long offset) {}
+    private record Line(long stuck, List<Long> waiting) {
+        boolean wasReleased(Arena arena) {
+            return waiting.stream().allMatch(arena::came);
+        }
+    }
 
     /**
      * Finds a message's queue and offset by scanning, because the send receipt of a FIFO message does not name the
      * queue.
      */
-    private static Place place(Arena arena, long id) {
-        List<Place> found = new ArrayList<>();
+    private static ReceivedMessage find(Arena arena, long id) {
+        List<ReceivedMessage> found = new ArrayList<>();
         try (PullConsumer reader = arena.client().pullConsumer("chaos-checker").build()) {
             for (QueueRef queue : arena.client().queues(Group.STUCK.topic().title())) {
                 long unused = Reading.toEnd(reader, queue, reader.beginningOffset(queue), message -> {
                     if (Body.id(message.body()).equals(OptionalLong.of(id))) {
-                        found.add(new Place(queue.queueId(), message.queueOffset()));
+                        found.add(message);
                     }
                 });
             }
@@ -119,12 +115,9 @@ final class StuckStrikes {
 
     private static void die(Arena arena, Way way) {
         Line line = send(arena);
-        for (int i = 0; i < DEATHS_MAX && !line.waiting.stream().allMatch(arena::came); i++) {
+        for (int i = 0; i < DEATHS_MAX && !line.wasReleased(arena); i++) {
             try (Consumer consumer = new Consumer(arena, line, way, true)) {
-                boolean unused = Patience.comes(
-                        GOES_ON,
-                        () -> !consumer.process.isAlive()
-                                || line.waiting.stream().allMatch(arena::came));
+                boolean unused = Patience.comes(GOES_ON, () -> !consumer.process.isAlive() || line.wasReleased(arena));
             }
         }
     }

@@ -21,39 +21,29 @@ final class TextReport {
 
     void print(Outcome outcome, Map<Long, List<String>> evidence) {
         History.Totals totals = outcome.totals();
-        out.printf(
-                Locale.ROOT,
+        printf(
                 "%n  sent %,d: acknowledged %,d, failed or taken back %,d, unknown %,d of which stored %,d%n",
-                totals.sent(),
-                totals.stored(),
-                totals.failed(),
-                totals.unknown(),
-                totals.unknownButStored());
-        out.printf(
-                Locale.ROOT,
+                totals.sent(), totals.stored(), totals.failed(), totals.unknown(), totals.unknownButStored());
+        printf(
                 "  delivered %,d, %,d of them again; %,d message groups; %,d new leaders%n",
-                totals.delivered(),
-                totals.again(),
-                totals.messageGroups(),
-                outcome.failovers());
-        out.printf(Locale.ROOT, "  replicas: %s%n%n", outcome.logs());
+                totals.delivered(), totals.again(), totals.messageGroups(), outcome.failovers());
+        printf("  replicas: %s%n%n", outcome.logs());
         printGaps(outcome);
         for (Anomaly kind : Anomaly.values()) {
             long count = outcome.anomalies().count(kind);
             if (count > 0) {
-                out.printf(Locale.ROOT, "  %-15s %,8d  %s%n", words(kind), count, kind.meaning());
+                printf("  %-15s %,8d  %s%n", words(kind), count, kind.meaning());
             }
         }
         for (Anomalies.Example example : outcome.anomalies().examples()) {
-            out.printf(Locale.ROOT, "  %s: %s%s%n", words(example.kind()), example.what(), around(outcome, example));
+            printf("  %s: %s%s%n", words(example.kind()), example.what(), around(outcome, example));
             evidence.getOrDefault(example.id(), List.of()).forEach(line -> out.println("      " + line));
         }
         outcome.brokenOff().ifPresent(why -> out.println("  broken off: " + why));
         if (!outcome.official()) {
             out.println("  the official client took no part: only a source tree has it");
         }
-        out.printf(
-                Locale.ROOT,
+        printf(
                 "%n%s: %d faults in %d s, seed %d, %s%n",
                 outcome.isGood() ? "PASSED" : "FAILED",
                 outcome.struck().size(),
@@ -63,18 +53,11 @@ final class TextReport {
     }
 
     private void printGaps(Outcome outcome) {
-        out.printf(
-                Locale.ROOT,
+        printf(
                 "  %-72s %-9s %5s %7s %7s %7s%n",
-                "longest time without an acknowledgement, ms",
-                "client",
-                "times",
-                "p50",
-                "p99",
-                "max");
+                "longest time without an acknowledgement, ms", "client", "times", "p50", "p99", "max");
         outcome.gaps()
-                .forEach((name, byLibrary) -> byLibrary.forEach((library, gaps) -> out.printf(
-                        Locale.ROOT,
+                .forEach((name, byLibrary) -> byLibrary.forEach((library, gaps) -> printf(
                         "  %-72s %-9s %5d %7d %7d %7d%n",
                         name,
                         library.name().toLowerCase(Locale.ROOT),
@@ -110,5 +93,10 @@ final class TextReport {
                         example.atMillis() - done.beginMillis(),
                         done.strike().name()))
                 .orElse("");
+    }
+
+    @SuppressWarnings("AnnotateFormatMethod") // The annotation is not a dependency of this module.
+    private void printf(String format, Object... arguments) {
+        out.printf(Locale.ROOT, format, arguments);
     }
 }
