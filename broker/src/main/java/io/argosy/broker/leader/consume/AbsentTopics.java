@@ -3,7 +3,6 @@ package io.argosy.broker.leader.consume;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.leader.leases.EventLoop;
-import io.argosy.broker.state.topic.Topics;
 import io.argosy.broker.state.topic.Topics.Change;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.wire.name.ResourceNames;
@@ -47,14 +46,13 @@ final class AbsentTopics {
     }
 
     private final Consuming consuming;
-    private final Topics topics;
+
     private final Map<String, Set<Wait>> waiting = new HashMap<>();
     private final Set<String> named = new HashSet<>();
 
-    AbsentTopics(Consuming consuming, Topics topics) {
+    AbsentTopics(Consuming consuming) {
         this.consuming = consuming;
-        this.topics = topics;
-        topics.onChange(change -> {
+        consuming.parts().topics().onChange(change -> {
             if (change instanceof Change.Created created) {
                 consuming.loop().execute(() -> appeared(created.topic().name()));
             }
@@ -70,7 +68,7 @@ final class AbsentTopics {
     /** @param again restarts the receive request once the topic exists */
     void await(
             String topic, String group, ByteBudget slots, long untilNanos, PendingRequest completion, Runnable again) {
-        if (topics.topic(topic).isPresent()) {
+        if (consuming.parts().topics().topic(topic).isPresent()) {
             again.run();
             return;
         }

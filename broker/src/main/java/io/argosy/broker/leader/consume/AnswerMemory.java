@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.consume;
 
 import io.argosy.broker.api.PendingRequest;
+import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.server.listener.ByteBudget;
 import java.util.Optional;
@@ -20,15 +21,13 @@ final class AnswerMemory {
     private static final int FREE_PARTS = 16;
 
     private final ByteBudget budget;
-    private final int bytesMax;
+
     private long neededBytes;
     private long takenBytes;
     private Optional<EventLoop.Timer> timeout = Optional.empty();
 
-    /** @param bytesMax the soft size limit of a response */
-    AnswerMemory(ByteBudget budget, int bytesMax) {
+    AnswerMemory(ByteBudget budget) {
         this.budget = budget;
-        this.bytesMax = bytesMax;
     }
 
     /** Reserves memory. Returns false if none is available; the caller must then call {@link #await}. */
@@ -36,7 +35,7 @@ final class AnswerMemory {
         if (takenBytes > 0) {
             return true;
         }
-        long bytes = neededBytes > 0 ? neededBytes : budget.share(bytesMax, FREE_PARTS);
+        long bytes = neededBytes > 0 ? neededBytes : budget.share(ConsumeConfig.ANSWER_BYTES_MAX, FREE_PARTS);
         if (!budget.take(bytes)) {
             // Try a smaller reservation, which suffices if the messages are small.
             bytes = Math.min(bytes, ByteBudget.SMALL_BYTES_MAX);

@@ -39,6 +39,7 @@ import io.argosy.broker.state.filter.Filter;
 import io.argosy.broker.state.group.AppliedProgress;
 import io.argosy.broker.state.group.DeleteGroup;
 import io.argosy.broker.state.group.ForgetTopic;
+import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.group.QueueRef;
@@ -121,8 +122,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
 
     private final Parts parts;
     private final int brokerGroup;
-    private final ConsumeConfig config;
-    private final QueueMessages queueMessages;
+
     private final EventLoop loop;
     private final ChangeProposer proposer;
     private final LiveTerm term;
@@ -161,9 +161,9 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
     Consuming(Parts parts, ConsumeConfig config, QueueMessages queueMessages, EventLoop loop) {
         this.parts = parts;
         this.brokerGroup = HandleOrigin.mark(parts.brokerGroup());
-        this.config = config;
+
         this.parkingSlots = new ByteBudget(config.parkedMax(), 0);
-        this.queueMessages = queueMessages;
+
         this.loop = loop;
         this.proposer = new ChangeProposer(parts.proposals(), loop, parts.clock());
         this.policies = new GroupPolicies(
@@ -172,24 +172,12 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
                 parts.filtersKept(),
                 parts.attempts().groupsWait(),
                 parts.attempts().ackTimeouts());
-        this.term = new LiveTerm(
+
+        this.leases = new Leases(
                 parts.raft(),
                 parts.leadership(),
-                parts.proposals(),
-                loop,
-                parts.clock(),
                 config,
-                parts.applied(),
-                queueMessages,
-                proposer,
-                parts.workers(),
-                parts.liveness(),
-                policies,
-                this::failed,
-                parts.topics(),
-                parts.memory());
-        this.leases = new Leases(
-                term,
+                parts.memory(),
                 proposer,
                 loop,
                 parts.workers(),
@@ -201,10 +189,11 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
                 parts.topics(),
                 parts.proposals(),
                 parts.liveness());
-        this.deadLetters = new DeadLetters(leases, parts.attempts().letterRetention());
+        this.term = new LiveTerm(leases, this::failed);
+        this.deadLetters = new DeadLetters(leases, term, parts.attempts().letterRetention());
 
         this.pulls = new PullCalls(this);
-        this.leaseCalls = new LeaseCalls(this, new AbsentTopics(this, parts.topics()));
+        this.leaseCalls = new LeaseCalls(this, new AbsentTopics(this));
         term.onEnd(pulls::termEnded);
         proposer.onLost(() -> term.restart(parts.leadership().view()));
         loop.onTurnEnd(() -> {
@@ -440,23 +429,25 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
 
     /** @param command builds, from a new nonce, the command that deletes or replaces the group with this name */
     private void exchange(String group, LongFunction<Command> command, Consumer<Outcome<?>> answer) {
-        term.executeAsLeader(
-                () -> {
-                    if (term.isWaitedFor(group)) {
-                        answer.accept(
-                                refused("a consumer of group " + group + " is waiting for messages: stop it first"));
-                        return;
-                    }
-                    term.groupDeleted(group);
-                    proposer.answer(outcome -> {
-                        if (outcome.isDone()) {
-                            proposeExchange(group, command.apply(term.nextNonce()), answer);
-                        } else {
-                            answer.accept(outcome);
-                        }
-                    });
-                },
-                () -> answer.accept(ChangeProposer.NOT_LEADER));
+        asLeader(answer, () -> {
+            if (term.isWaitedFor(group)) {
+                answer.accept(refused("a consumer of group " + group + " is waiting for messages: stop it first"));
+                return;
+            }
+            term.groupDeleted(group);
+            proposer.answer(outcome -> {
+                if (outcome.isDone()) {
+                    proposeExchange(group, command.apply(term.nextNonce()), answer);
+                } else {
+                    answer.accept(outcome);
+                }
+            });
+        });
+    }
+
+    /** Runs an operator's command on the event loop if this replica is the leader, and otherwise fails it. */
+    private void asLeader(Consumer<Outcome<?>> answer, Runnable command) {
+        term.executeAsLeader(command, () -> answer.accept(ChangeProposer.NOT_LEADER));
     }
 
     private static Outcome<?> refused(String why) {
@@ -469,25 +460,23 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
      */
     public void forgetTopic(String group, int topicId, Consumer<Outcome<?>> answer) {
         LiveTerm.Key key = new LiveTerm.Key(group, topicId);
-        term.executeAsLeader(
-                () -> {
-                    if (term.isWaitedFor(key) || !term.suspend(key)) {
-                        answer.accept(refused("a consumer of group " + group
-                                + " is waiting for messages of the topic, or a seek is in progress: stop it first"));
-                        return;
-                    }
-                    proposer.answer(stored -> {
-                        if (!stored.isDone()) {
-                            answer.accept(stored);
-                            term.resumeOnceStored(key, stored);
-                        } else if (term.isSuspended(key)) {
-                            proposeToForget(key, answer);
-                        } else {
-                            answer.accept(ChangeProposer.NOT_LEADER); // The leader's term has ended in the meantime.
-                        }
-                    });
-                },
-                () -> answer.accept(ChangeProposer.NOT_LEADER));
+        asLeader(answer, () -> {
+            if (term.isWaitedFor(key) || !term.suspend(key)) {
+                answer.accept(refused("a consumer of group " + group
+                        + " is waiting for messages of the topic, or a seek is in progress: stop it first"));
+                return;
+            }
+            proposer.answer(stored -> {
+                if (!stored.isDone()) {
+                    answer.accept(stored);
+                    term.resumeOnceStored(key, stored);
+                } else if (term.isSuspended(key)) {
+                    proposeToForget(key, answer);
+                } else {
+                    answer.accept(ChangeProposer.NOT_LEADER); // The leader's term has ended in the meantime.
+                }
+            });
+        });
     }
 
     private void proposeToForget(LiveTerm.Key key, Consumer<Outcome<?>> answer) {
@@ -509,70 +498,65 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
      */
     public void seek(String group, int topicId, Move move, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
         LiveTerm.Key key = new LiveTerm.Key(group, topicId);
-        term.executeAsLeader(
-                () -> {
-                    if (!term.suspend(key)) {
-                        answer.accept(
-                                refused("another seek or skip of this group is in progress: try again in a moment"));
-                        return;
-                    }
-                    proposer.answer(outcome -> {
-                        if (!outcome.isDone()) {
-                            term.resume(key);
-                            // The seek has not been proposed, so it cannot take effect later.
-                            answer.accept(outcome.isLater() ? new Outcome.Unknown<>() : outcome);
-                            return;
-                        }
-                        if (!term.isSuspended(key)) {
-                            // The leader's term has ended in the meantime, even if it was elected again.
-                            answer.accept(ChangeProposer.NOT_LEADER);
-                            return;
-                        }
-                        long handlesFrom = term.nextNonce();
-                        // Older broker versions would treat a stale lease as valid.
-                        boolean inOrder = policies.filtersAreKept()
-                                && parts.topics()
-                                        .topic(topicId)
-                                        .filter(TopicView::isFifo)
-                                        .isPresent();
-                        Map<Integer, QueueProgress> before = parts.applied().copyOf(group, topicId);
-                        boolean received = before.values().stream().anyMatch(QueueProgress::opened);
-                        offsets.forEach((queueId, offset) -> {
-                            QueueRef queue = new QueueRef(group, topicId, queueId);
-                            NewPlace place = new NewPlace(move, offset, handlesFrom);
-                            QueueProgress known = before.get(queueId);
-                            List<ProgressChange> changes;
-                            if (known == null && !received) {
-                                changes = place.firstChanges(!before.isEmpty());
-                            } else if (known != null && inOrder) {
-                                changes = place.changes(known, parts.clock().millis());
-                            } else {
-                                changes = List.of(place.change());
-                            }
-                            changes.forEach(change -> proposer.now(queue, change));
-                        });
-                        proposer.answer(sought -> {
-                            answer.accept(sought);
-                            term.resumeOnceStored(key, sought);
-                        });
-                    });
-                },
-                () -> answer.accept(ChangeProposer.NOT_LEADER));
+        asLeader(answer, () -> {
+            if (!term.suspend(key)) {
+                answer.accept(refused("another seek or skip of this group is in progress: try again in a moment"));
+                return;
+            }
+            proposer.answer(outcome -> {
+                if (!outcome.isDone()) {
+                    term.resume(key);
+                    // The seek has not been proposed, so it cannot take effect later.
+                    answer.accept(outcome.isLater() ? new Outcome.Unknown<>() : outcome);
+                } else if (term.isSuspended(key)) {
+                    proposeSeek(key, move, offsets, answer);
+                } else {
+                    // The leader's term has ended in the meantime, even if it was elected again.
+                    answer.accept(ChangeProposer.NOT_LEADER);
+                }
+            });
+        });
+    }
+
+    private void proposeSeek(LiveTerm.Key key, Move move, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
+        long handlesFrom = term.nextNonce();
+        // Older broker versions would treat a stale lease as valid.
+        boolean inOrder = policies.filtersAreKept()
+                && parts.topics().topic(key.topicId()).filter(TopicView::isFifo).isPresent();
+        Map<Integer, QueueProgress> before = parts.applied().copyOf(key.group(), key.topicId());
+        boolean received = before.values().stream().anyMatch(QueueProgress::opened);
+        offsets.forEach((queueId, offset) -> {
+            NewPlace place = new NewPlace(move, offset, handlesFrom);
+            QueueProgress known = before.get(queueId);
+            List<ProgressChange> changes;
+            if (known == null && !received) {
+                changes = place.firstChanges(!before.isEmpty());
+            } else if (known != null && inOrder) {
+                changes = place.changes(known, nowMillis());
+            } else {
+                changes = List.of(place.change());
+            }
+            changes.forEach(change -> proposer.now(new QueueRef(key.group(), key.topicId(), queueId), change));
+        });
+        proposer.answer(sought -> {
+            answer.accept(sought);
+            term.resumeOnceStored(key, sought);
+        });
     }
 
     @Override
     public void listLetters(String group, Filter filter, int queueId, long from, Consumer<Page> answer) {
-        LetterList.look(leases, group, filter, queueId, from, answer);
+        new LetterList(deadLetters, group, filter).look(queueId, from, answer);
     }
 
     @Override
     public void redrive(String group, List<Letter> letters, RedriveOptions options, Consumer<Redriven> answer) {
-        Redrive.begin(deadLetters, group, letters, options, answer);
+        new Redrive(deadLetters, group, options, answer).start(letters);
     }
 
     @Override
     public void redrive(String group, Filter filter, int max, RedriveOptions options, Consumer<Redriven> answer) {
-        Redrive.begin(deadLetters, group, filter, max, options, answer);
+        new Redrive(deadLetters, group, options, answer).start(filter, max);
     }
 
     @Override
@@ -699,7 +683,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
     }
 
     ConsumeConfig config() {
-        return config;
+        return leases.config();
     }
 
     EventLoop loop() {
@@ -712,7 +696,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
     }
 
     public QueueMessages queueMessages() {
-        return queueMessages;
+        return leases.queueMessages();
     }
 
     ChangeProposer proposer() {
@@ -728,17 +712,15 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
         return parkingSlots.of(caller.identity().user());
     }
 
+    /** Creates the memory reservation for one response, within the caller's share. */
+    AnswerMemory responseMemory(Caller caller) {
+        return new AnswerMemory(parts.answerBytes().of(caller.identity().user()));
+    }
+
     // ---- on the event loop ----
 
-    private void failed(LiveTerm.Failed message) {
-        deadLetters.add(new DeadLetters.Dead(
-                message.room(),
-                message.queue(),
-                message.offset(),
-                message.lease(),
-                message.reason(),
-                DeadLetters.Way.THERE,
-                problem -> {}));
+    private void failed(LiveTerm.Room room, QueueRef queue, long offset, Lease lease, String reason) {
+        deadLetters.add(new DeadLetters.Dead(room, queue, offset, lease, reason, DeadLetters.Way.THERE, problem -> {}));
     }
 
     private void release(String clientId) {
@@ -773,7 +755,7 @@ public final class Consuming implements AutoCloseable, DeadLetterCalls {
     private void dropDeletedTopics() {
         Set<Integer> gone = new HashSet<>();
         term.rooms().forEach(room -> gone.add(room.key.topicId()));
-        pulls.waitingTopics().forEach(gone::add);
+        gone.addAll(pulls.waitingTopics());
         gone.removeIf(topicId -> parts.topics().topic(topicId).isPresent());
         gone.forEach(topicId -> {
             term.topicDeleted(topicId);

@@ -11,7 +11,8 @@ import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.leader.core.Proposals.Outcome;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.core.TopicUse.Use;
-import io.argosy.broker.leader.deadletter.DeadLetters;
+import io.argosy.broker.leader.deadletter.DeadLetters.Dead;
+import io.argosy.broker.leader.deadletter.DeadLetters.Way;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.leases.HeldMessages.Verdict;
 import io.argosy.broker.leader.leases.LiveTerm.Room;
@@ -51,7 +52,7 @@ record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements Mes
     public void receive(CallContext context, ReceiveRequest request, Completion<List<DeliveredMessage>> completion) {
         consuming.watchQueues();
         try {
-            ReceiveCall.begin(consuming, request, context, completion);
+            consuming.onLeaderLoop(completion, new ReceiveCall(consuming, request, context, completion)::enter);
         } catch (BrokerError error) {
             String topic = request.source().topic();
             if (error.code() != ErrorCode.TOPIC_NOT_FOUND || !absentTopics.mayAppear(topic)) {
@@ -80,7 +81,7 @@ record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements Mes
     @Override
     public void changeInvisibleDuration(CallContext context, VisibilityChange change, Completion<String> completion) {
         Target target = authorize(context, change.source());
-        long invisibleMillis = Requests.changeInvisibleMillis(change.invisibleDuration());
+        long invisibleMillis = Requests.invisibleMillis(change.invisibleDuration(), 0);
         enter(target, completion, room -> change(change, invisibleMillis, context, room, completion));
     }
 
@@ -186,12 +187,9 @@ record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements Mes
      * an earlier try of this request may have used the handle in a change that is not committed yet.
      */
     private void refuse(PendingRequest completion) {
-        onceStored(
-                () -> onceConfirmed(
-                        () -> completion.reject(
-                                ErrorCode.INVALID_RECEIPT_HANDLE, "receipt handle is unknown, used or expired"),
-                        completion),
-                completion);
+        Runnable reject =
+                () -> completion.reject(ErrorCode.INVALID_RECEIPT_HANDLE, "receipt handle is unknown, used or expired");
+        onceStored(() -> onceConfirmed(reject, completion), completion);
     }
 
     /** Waits for the log. The request must be idempotent, because an unknown outcome is retried at the next leader. */
@@ -262,22 +260,15 @@ record LeaseCalls(Consuming consuming, AbsentTopics absentTopics) implements Mes
             // The handle stays valid, so the client can retry at the next leader.
             Lease lease = room.subscription.held.keep(handle, consuming.holder(context), now + FORWARD_MILLIS);
             QueueRef queue = new QueueRef(target.group, target.topic.topicId(), handle.queueId());
-            consuming
-                    .deadLetters()
-                    .add(new DeadLetters.Dead(
-                            room,
-                            queue,
-                            handle.offset(),
-                            lease,
-                            "given up by its consumer",
-                            DeadLetters.Way.THERE,
-                            problem -> {
-                                if (room.closed()) {
-                                    completion.notLeader();
-                                } else {
-                                    completion.complete(Done.DONE);
-                                }
-                            }));
+            Consumer<String> done = problem -> {
+                if (room.closed()) {
+                    completion.notLeader();
+                } else {
+                    completion.complete(Done.DONE);
+                }
+            };
+            String reason = "given up by its consumer";
+            consuming.deadLetters().add(new Dead(room, queue, handle.offset(), lease, reason, Way.THERE, done));
         });
     }
 

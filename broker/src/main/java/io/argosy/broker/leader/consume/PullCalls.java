@@ -8,7 +8,6 @@ import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.QueueReads;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.core.TopicUse.Use;
-import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.leases.Scout;
 import io.argosy.broker.state.command.GroupSettings.Pause;
@@ -21,7 +20,6 @@ import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +27,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -74,32 +74,26 @@ final class PullCalls implements QueueReads {
     }
 
     void termEnded() {
-        List<Pull> all = new ArrayList<>();
-        waiting.values().forEach(all::addAll);
-        all.forEach(pull -> {
-            pull.leave();
-            pull.completion.notLeader();
-        });
+        endWaiting(queue -> true, pull -> pull.completion.notLeader());
     }
 
     /** Returns the IDs of the topics that have waiting pulls. */
-    Set<Integer> waitingTopics() {
-        Set<Integer> topics = new HashSet<>();
-        waiting.keySet().forEach(queue -> topics.add(queue.topicId));
-        return topics;
+    List<Integer> waitingTopics() {
+        return waiting.keySet().stream().map(QueueKey::topicId).toList();
     }
 
     void topicDeleted(int topicId) {
-        List<Pull> gone = new ArrayList<>();
-        waiting.forEach((queue, pulls) -> {
-            if (queue.topicId == topicId) {
-                gone.addAll(pulls);
+        endWaiting(
+                queue -> queue.topicId == topicId, pull -> pull.completion.reject(TopicUse.missing(pull.topic.name())));
+    }
+
+    private void endWaiting(Predicate<QueueKey> queues, Consumer<Pull> end) {
+        for (Pull pull : waiting.values().stream().flatMap(Set::stream).toList()) {
+            if (queues.test(pull.key())) {
+                pull.leave();
+                end.accept(pull);
             }
-        });
-        gone.forEach(pull -> {
-            pull.leave();
-            pull.completion.reject(TopicUse.missing(pull.topic.name()));
-        });
+        }
     }
 
     private final class Pull {
@@ -148,8 +142,7 @@ final class PullCalls implements QueueReads {
             this.pollUntilNanos = Requests.pollUntilNanos(
                     request.waitMax(), context, consuming.loop().nanoTime());
             this.completion = completion;
-            this.memory = new AnswerMemory(
-                    consuming.parts().answerBytes().of(context.identity().user()), ConsumeConfig.ANSWER_BYTES_MAX);
+            this.memory = consuming.responseMemory(context);
         }
 
         /** Resumes the pull after a wait, if the caller still has the permission. */
@@ -209,17 +202,16 @@ final class PullCalls implements QueueReads {
                         .thenAcceptAsync(this::found, consuming.parts().workers())
                         .whenComplete((done, failure) -> {
                             if (failure != null) {
-                                memory.giveBack();
-                                log.error(
-                                        "cannot read topic={} queueId={} offset={}",
-                                        topic.name(),
-                                        queueId,
-                                        from,
-                                        failure);
-                                completion.reject(ErrorCode.INTERNAL_ERROR, "messages cannot be read now");
+                                failed(failure);
                             }
                         });
             }
+        }
+
+        private void failed(Throwable failure) {
+            memory.giveBack();
+            log.error("cannot read topic={} queueId={} offset={}", topic.name(), queueId, from, failure);
+            completion.reject(ErrorCode.INTERNAL_ERROR, "messages cannot be read now");
         }
 
         /**

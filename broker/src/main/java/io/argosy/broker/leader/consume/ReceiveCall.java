@@ -10,7 +10,6 @@ import io.argosy.broker.api.MessageLeases.ReceiveRequest;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.leader.core.TopicUse.Use;
 import io.argosy.broker.leader.leases.ChangeProposer;
-import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.leases.HandOut;
 import io.argosy.broker.leader.leases.HandOut.Slice;
@@ -39,6 +38,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -85,7 +85,8 @@ final class ReceiveCall implements LiveTerm.Waiter {
     private boolean parked;
     private boolean over;
 
-    private ReceiveCall(
+    /** @throws BrokerError if the request is invalid or not permitted */
+    ReceiveCall(
             Consuming consuming,
             ReceiveRequest request,
             CallContext context,
@@ -94,8 +95,7 @@ final class ReceiveCall implements LiveTerm.Waiter {
         this.consuming = consuming;
         this.context = context;
         this.completion = completion;
-        this.memory = new AnswerMemory(
-                consuming.parts().answerBytes().of(context.identity().user()), ConsumeConfig.ANSWER_BYTES_MAX);
+        this.memory = consuming.responseMemory(context);
         this.group = consuming.parts().uses().group(context, request.source().group());
         this.topic =
                 consuming.parts().uses().get(context, Use.READ, request.source().topic());
@@ -104,7 +104,9 @@ final class ReceiveCall implements LiveTerm.Waiter {
         this.messagesMax = Requests.batchSize(request.messagesMax());
         this.autoRenew = request.mode() != LeaseMode.TIMED;
         this.renews = request.mode() == LeaseMode.RENEWABLE;
-        this.invisibleMillis = autoRenew ? 0 : Requests.receiveInvisibleMillis(request.invisibleDuration());
+        this.invisibleMillis = autoRenew
+                ? 0
+                : Requests.invisibleMillis(request.invisibleDuration(), Requests.RECEIVE_INVISIBLE_MILLIS_MIN);
         this.attemptKey =
                 request.attemptId().isEmpty() ? 0 : HandleOrigin.hashOf(clientId + '\n' + request.attemptId()) | 1;
         long askedNanos = consuming.loop().nanoTime() - context.waitedNanos();
@@ -128,17 +130,8 @@ final class ReceiveCall implements LiveTerm.Waiter {
         return drains ? DRAINING_TURN_NANOS : TURN_NANOS;
     }
 
-    /** Validates and starts a request. Thread-safe. */
-    static void begin(
-            Consuming consuming,
-            ReceiveRequest request,
-            CallContext context,
-            Completion<List<DeliveredMessage>> completion) {
-        ReceiveCall call = new ReceiveCall(consuming, request, context, completion);
-        consuming.onLeaderLoop(completion, call::enter);
-    }
-
-    private void enter() {
+    /** Starts the request. Must be called on the event loop while this replica is the leader. */
+    void enter() {
         consuming.term().mention(group);
         consuming.term().enter(group, topic, this::entered, completion::notLeader);
     }
@@ -470,10 +463,10 @@ final class ReceiveCall implements LiveTerm.Waiter {
         for (int i = 0; i < handOut.slices().size(); i++) {
             Slice slice = handOut.slices().get(i);
             int queueId = slice.queue().ref.queueId();
-            List<StoredMessage> sent =
-                    answered && loading.isPresent() ? loading.get().messages(i) : List.of();
+            List<StoredMessage> loaded = loading.isPresent() ? loading.get().messages(i) : List.of();
+            List<StoredMessage> sent = answered ? loaded : List.of();
             long min = consuming.queueMessages().minOffset(topic.topicId(), queueId);
-            for (StoredMessage message : loading.isPresent() ? loading.get().messages(i) : List.<StoredMessage>of()) {
+            for (StoredMessage message : loaded) {
                 if (!message.isFor(group)) {
                     opened.subscription.held.skip(queueId, message.offset());
                     skipped = true;
@@ -524,16 +517,11 @@ final class ReceiveCall implements LiveTerm.Waiter {
             notLeader.run();
             return;
         }
-        term.whenLeading(
-                () -> term.enter(
-                        group,
-                        topic,
-                        opened -> {
-                            room = Optional.of(opened);
-                            action.run();
-                        },
-                        notLeader),
-                notLeader);
+        Consumer<Room> entered = opened -> {
+            room = Optional.of(opened);
+            action.run();
+        };
+        term.whenLeading(() -> term.enter(group, topic, entered, notLeader), notLeader);
     }
 
     /**

@@ -44,15 +44,7 @@ final class Requests {
         return Math.max(1, Math.min(asked, ReadLimits.MESSAGES_MAX));
     }
 
-    static long receiveInvisibleMillis(Duration asked) {
-        return invisibleMillis(asked, RECEIVE_INVISIBLE_MILLIS_MIN);
-    }
-
-    static long changeInvisibleMillis(Duration asked) {
-        return invisibleMillis(asked, 0);
-    }
-
-    private static long invisibleMillis(Duration asked, long min) {
+    static long invisibleMillis(Duration asked, long min) {
         long millis = asked.toMillis();
         // Applications match on the first words of these errors, which RocketMQ's server also uses.
         if (millis < min) {

@@ -2,6 +2,7 @@ package io.argosy.broker.leader.deadletter;
 
 import io.argosy.broker.leader.deadletter.DeadLetterCalls.Burial;
 import io.argosy.broker.leader.deadletter.DeadLetterCalls.Buried;
+import io.argosy.broker.leader.deadletter.DeadLetters.Way;
 import io.argosy.broker.leader.leases.Leases;
 import io.argosy.broker.leader.leases.LiveTerm;
 import io.argosy.broker.leader.leases.LiveTerm.Room;
@@ -44,7 +45,7 @@ public final class Burying {
 
     private Burying(DeadLetters deadLetters, TopicView topic, QueueRef queue, long offset, Consumer<Buried> answer) {
         this.deadLetters = deadLetters;
-        this.leases = deadLetters.leases();
+        this.leases = deadLetters.leases;
         this.topic = topic;
         this.queue = queue;
         this.offset = offset;
@@ -59,15 +60,12 @@ public final class Burying {
             int queueId,
             long offset,
             Consumer<Buried> answer) {
-        Leases leases = deadLetters.leases();
-        Optional<TopicView> topic = leases.topics().topic(topicName);
+        Optional<TopicView> topic = deadLetters.leases.topics().topic(topicName);
         if (topic.isEmpty() || queueId < 0 || queueId >= topic.get().queueCount()) {
-            answer.accept(Buried.not(
-                    Burial.NOT_FOUND,
-                    topic.isEmpty()
-                            ? "there is no topic " + topicName
-                            : "topic " + topicName + " has no queue " + queueId + ", it has "
-                                    + topic.get().queueCount()));
+            String problem = topic.map(known ->
+                            "topic " + topicName + " has no queue " + queueId + ", it has " + known.queueCount())
+                    .orElse("there is no topic " + topicName);
+            answer.accept(Buried.not(Burial.NOT_FOUND, problem));
             return;
         }
         if (topicName.startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
@@ -76,61 +74,58 @@ public final class Burying {
         }
         QueueRef queue = new QueueRef(group, topic.get().topicId(), queueId);
         Burying burying = new Burying(deadLetters, topic.get(), queue, offset, answer);
-        leases.term().executeAsLeader(burying::look, burying::notLeader);
+        deadLetters.term.executeAsLeader(burying::look, burying::notLeader);
+    }
+
+    private void fail(Burial outcome, String problem) {
+        answer.accept(Buried.not(outcome, problem));
     }
 
     private void notLeader() {
-        answer.accept(Buried.not(Burial.NOT_LEADING, ""));
+        fail(Burial.NOT_LEADING, "");
     }
 
     private void look() {
-        boolean reads = leases.term().knows(new LiveTerm.Key(queue.group(), queue.topicId()))
+        boolean reads = deadLetters.term.knows(new LiveTerm.Key(queue.group(), queue.topicId()))
                 || !leases.applied().copyOf(queue.group(), queue.topicId()).isEmpty();
         if (reads) {
             leases.workers().execute(this::read);
         } else {
-            answer.accept(Buried.not(
-                    Burial.NOT_FOUND, "consumer group " + queue.group() + " never read topic " + topic.name()));
+            fail(Burial.NOT_FOUND, "consumer group " + queue.group() + " never read topic " + topic.name());
         }
     }
 
     private void read() {
-        CompletableFuture<Void> unused = leases.queueMessages()
+        CompletableFuture<?> unused = leases.queueMessages()
                 .read(queue.topicId(), queue.queueId(), offset, 1, 1)
-                .handleAsync(
-                        (messages, failure) -> {
-                            found(messages, failure);
-                            return null;
-                        },
-                        leases.workers());
+                .whenCompleteAsync(this::found, leases.workers());
     }
 
     private void found(@Nullable List<StoredMessage> messages, @Nullable Throwable failure) {
         if (messages == null) {
-            answer.accept(Buried.not(Burial.REFUSED, "the message cannot be read now: " + failure));
+            fail(Burial.REFUSED, "the message cannot be read now: " + failure);
             return;
         }
         if (messages.isEmpty() || messages.get(0).offset() != offset) {
-            answer.accept(Buried.not(
+            fail(
                     Burial.NOT_FOUND,
                     "queue " + queue.queueId() + " of topic " + topic.name() + " has no message at offset " + offset
                             + ": its offsets range from "
                             + leases.queueMessages().minOffset(queue.topicId(), queue.queueId()) + " to "
-                            + (leases.queueMessages().maxOffset(queue.topicId(), queue.queueId()) - 1)));
+                            + (leases.queueMessages().maxOffset(queue.topicId(), queue.queueId()) - 1));
             return;
         }
         try {
             message = EditableMessage.parse(messages.get(0).bytes());
         } catch (IOException e) {
-            answer.accept(Buried.not(Burial.REFUSED, "the message cannot be read: " + e.getMessage()));
+            fail(Burial.REFUSED, "the message cannot be read: " + e.getMessage());
             return;
         }
         if (topic.isFifo()) {
             leases.queueMessages().groups(queue.topicId(), queue.queueId(), offset, 1, (at, hash) -> groupHash = hash);
         }
-        leases.term()
-                .executeAsLeader(
-                        () -> leases.term().enter(queue.group(), topic, this::move, this::notLeader), this::notLeader);
+        deadLetters.term.executeAsLeader(
+                () -> deadLetters.term.enter(queue.group(), topic, this::move, this::notLeader), this::notLeader);
     }
 
     private void move(Room room) {
@@ -148,21 +143,15 @@ public final class Burying {
                         .map(lease -> ClientKey.clientId(lease.clientId()))
                         .orElse("");
         Optional<Lease> lease = room.subscription.held.takeAway(
-                queue.queueId(), offset, now + RESERVED_MILLIS, leases.term().nextNonce());
+                queue.queueId(), offset, now + RESERVED_MILLIS, deadLetters.term.nextNonce());
         if (lease.isEmpty()) {
-            answer.accept(Buried.not(
-                    Burial.REFUSED, "consumer group " + queue.group() + " has already finished with this message"));
+            fail(Burial.REFUSED, "consumer group " + queue.group() + " has already finished with this message");
             return;
         }
         tries++;
-        deadLetters.add(new DeadLetters.Dead(
-                room,
-                queue,
-                offset,
-                lease.get(),
-                REASON,
-                DeadLetters.Way.BY_OPERATOR,
-                problem -> over(room, ClientKey.clientId(lease.get().clientId()), problem)));
+        Consumer<String> done =
+                problem -> over(room, ClientKey.clientId(lease.get().clientId()), problem);
+        deadLetters.add(new DeadLetters.Dead(room, queue, offset, lease.get(), REASON, Way.BY_OPERATOR, done));
         room.wake();
     }
 
@@ -172,16 +161,10 @@ public final class Burying {
         } else if (problem.equals(DeadLetters.ELSEWHERE) && tries < TRIES) {
             move(room);
         } else if (!problem.isEmpty()) {
-            answer.accept(Buried.not(Burial.REFUSED, "the message was not moved: " + problem));
+            fail(Burial.REFUSED, "the message was not moved: " + problem);
         } else {
-            answer.accept(new Buried(
-                    Burial.DONE,
-                    "",
-                    message.id(),
-                    topic.isFifo() ? message.messageGroup() : "",
-                    clientId,
-                    held,
-                    heldBy));
+            String messageGroup = topic.isFifo() ? message.messageGroup() : "";
+            answer.accept(new Buried(Burial.DONE, "", message.id(), messageGroup, clientId, held, heldBy));
         }
     }
 }

@@ -27,12 +27,9 @@ public interface DeadLetterCalls {
      * @param ends the end offset of each queue; empty if the group has no dead-letter topic
      * @param problem the reason why the messages could not be read; empty on success
      */
-    record Page(boolean leading, List<Letter> letters, long next, List<Long> ends, String problem) {
-        static Page notLeading() {
-            return new Page(false, List.of(), 0, List.of(), "");
-        }
-    }
+    record Page(boolean leading, List<Letter> letters, long next, List<Long> ends, String problem) {}
 
+    /** Reads the page of dead-letter messages that starts at the offset. */
     void listLetters(String group, Filter filter, int queueId, long from, Consumer<Page> answer);
 
     /**
@@ -41,11 +38,7 @@ public interface DeadLetterCalls {
      * @param moved the number of redriven messages; 0 if none was left
      * @param problem the reason why some messages were not redriven; empty on success
      */
-    record Redriven(boolean leading, int moved, String problem) {
-        static Redriven notLeading() {
-            return new Redriven(false, 0, "");
-        }
-    }
+    record Redriven(boolean leading, int moved, String problem) {}
 
     /**
      * Checks whether messages may be redriven to their origin topic, and returns the reason if not. Must be
@@ -66,11 +59,7 @@ public interface DeadLetterCalls {
      * @param onlyThisGroup whether all other consumer groups skip the messages
      * @param refusing rejects topics that the operator may not publish to
      */
-    record RedriveOptions(boolean onlyThisGroup, Refusing refusing) {
-
-        /** Redrives to all consumer groups, and allows all topics. */
-        static final RedriveOptions DEFAULT = new RedriveOptions(false, Refusing.NONE);
-    }
+    record RedriveOptions(boolean onlyThisGroup, Refusing refusing) {}
 
     /**
      * Redrives these messages to their origin topics. Messages of one message group are moved sequentially, in list
@@ -80,16 +69,6 @@ public interface DeadLetterCalls {
 
     /** Redrives up to {@code max} messages that match the filter. */
     void redrive(String group, Filter filter, int max, RedriveOptions options, Consumer<Redriven> answer);
-
-    /** Redrives these messages with the default options. */
-    default void redrive(String group, List<Letter> letters, Consumer<Redriven> answer) {
-        redrive(group, letters, RedriveOptions.DEFAULT, answer);
-    }
-
-    /** Redrives matching messages with the default options. */
-    default void redrive(String group, Filter filter, int max, Consumer<Redriven> answer) {
-        redrive(group, filter, max, RedriveOptions.DEFAULT, answer);
-    }
 
     /** The outcome of an operator's request to dead-letter a message. */
     enum Burial {

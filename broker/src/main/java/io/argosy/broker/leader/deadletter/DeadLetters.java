@@ -12,7 +12,9 @@ import static io.argosy.wire.name.LetterProperties.RETURNS;
 
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.leader.deadletter.DeadLetterCalls.Refusing;
+import io.argosy.broker.leader.leases.HeldMessages;
 import io.argosy.broker.leader.leases.Leases;
+import io.argosy.broker.leader.leases.LiveTerm;
 import io.argosy.broker.leader.leases.LiveTerm.Room;
 import io.argosy.broker.log.EditableMessage;
 import io.argosy.broker.state.command.Command;
@@ -119,20 +121,18 @@ public final class DeadLetters {
         }
     }
 
-    private final Leases leases;
+    final Leases leases;
+    final LiveTerm term;
     private final Duration retention;
     private final Deque<Dead> waiting = new ArrayDeque<>();
     private int underWay;
     private long loggedNanos;
 
-    public DeadLetters(Leases leases, Duration retention) {
+    public DeadLetters(Leases leases, LiveTerm term, Duration retention) {
         this.leases = leases;
+        this.term = term;
         this.retention = retention;
         this.loggedNanos = leases.loop().nanoTime() - LOG_NANOS;
-    }
-
-    Leases leases() {
-        return leases;
     }
 
     public void add(Dead dead) {
@@ -197,9 +197,9 @@ public final class DeadLetters {
         Optional<TopicView> letters = leases.topics().topic(name);
         if (letters.isEmpty()) {
             createAndMove(dead, name);
-            return;
+        } else {
+            load(dead, letters);
         }
-        load(dead, letters);
     }
 
     private void createAndMove(Dead dead, String name) {
@@ -218,14 +218,9 @@ public final class DeadLetters {
 
     /** @param letters the dead-letter topic; empty for a redrive, where the message names its target */
     private void load(Dead dead, Optional<TopicView> letters) {
-        CompletableFuture<Void> unused = leases.queueMessages()
+        CompletableFuture<?> unused = leases.queueMessages()
                 .read(dead.queue.topicId(), dead.queue.queueId(), dead.offset, 1, 1)
-                .handleAsync(
-                        (messages, failure) -> {
-                            loaded(dead, letters, messages, failure);
-                            return null;
-                        },
-                        leases.workers());
+                .whenCompleteAsync((messages, failure) -> loaded(dead, letters, messages, failure), leases.workers());
     }
 
     private void loaded(
@@ -238,15 +233,7 @@ public final class DeadLetters {
             return;
         }
         if (messages.isEmpty() || messages.get(0).offset() != dead.offset) {
-            leases.loop().execute(() -> {
-                if (!dead.room.closed()) {
-                    dead.room.subscription.held.lost(
-                            dead.queue.queueId(),
-                            leases.queueMessages().minOffset(dead.queue.topicId(), dead.queue.queueId()));
-                    dead.room.wake();
-                }
-                over(dead, dead.way.isAsked() ? ELSEWHERE : "");
-            });
+            leases.loop().execute(() -> deleted(dead));
             return;
         }
         if (!dead.way.isRedrive() && !messages.get(0).isFor(dead.queue.group())) {
@@ -294,11 +281,23 @@ public final class DeadLetters {
      * skipping it.
      */
     private void skip(Dead dead) {
+        update(dead, held -> held.skip(dead.queue.queueId(), dead.offset));
+        over(dead, dead.way.isAsked() ? "the message was redriven to another consumer group; this group skips it" : "");
+    }
+
+    /** Ends the move of a message that retention has deleted. */
+    private void deleted(Dead dead) {
+        int queueId = dead.queue.queueId();
+        update(dead, held -> held.lost(queueId, leases.queueMessages().minOffset(dead.queue.topicId(), queueId)));
+        over(dead, dead.way.isAsked() ? ELSEWHERE : "");
+    }
+
+    /** Changes the leases of the message's subscription, unless it is closed. */
+    private static void update(Dead dead, Consumer<HeldMessages> change) {
         if (!dead.room.closed()) {
-            dead.room.subscription.held.skip(dead.queue.queueId(), dead.offset);
+            change.accept(dead.room.subscription.held);
             dead.room.wake();
         }
-        over(dead, dead.way.isAsked() ? "the message was redriven to another consumer group; this group skips it" : "");
     }
 
     private void moved(Dead dead, ReleaseApplier.Outcome outcome) {
@@ -306,13 +305,10 @@ public final class DeadLetters {
             over(dead, "their topic was deleted meanwhile");
             return;
         }
-        if (!dead.room.closed()) {
-            if (outcome == ReleaseApplier.Outcome.DONE) {
-                dead.room.subscription.held.buried(dead.queue.queueId(), dead.offset);
-            } else {
-                dead.room.subscription.held.buried(dead.queue.queueId(), dead.offset, dead.lease.nonce());
-            }
-            dead.room.wake();
+        if (outcome == ReleaseApplier.Outcome.DONE) {
+            update(dead, held -> held.buried(dead.queue.queueId(), dead.offset));
+        } else {
+            update(dead, held -> held.buried(dead.queue.queueId(), dead.offset, dead.lease.nonce()));
         }
         over(dead, dead.way.isAsked() && outcome != ReleaseApplier.Outcome.DONE ? ELSEWHERE : "");
     }

@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.deadletter;
 
+import io.argosy.broker.leader.deadletter.DeadLetters.Dead;
+import io.argosy.broker.leader.deadletter.DeadLetters.Way;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.leases.Leases;
 import io.argosy.broker.leader.leases.LiveTerm;
@@ -59,12 +61,13 @@ public final class Expiring {
     private final BooleanSupplier full;
     private final Runnable then;
     private final Deque<Map.Entry<LiveTerm.Key, Map<Integer, Long>>> groups = new ArrayDeque<>();
+    private EventLoop.Timer timeout = () -> {};
     private boolean over;
     private int begun;
 
     private Expiring(DeadLetters deadLetters, Map<QueueRef, Long> deleted, BooleanSupplier full, Runnable then) {
         this.deadLetters = deadLetters;
-        this.leases = deadLetters.leases();
+        this.leases = deadLetters.leases;
         this.full = full;
         this.then = then;
         Map<LiveTerm.Key, Map<Integer, Long>> byGroup = new HashMap<>();
@@ -77,20 +80,20 @@ public final class Expiring {
     /** Starts the moves. Thread-safe. */
     public static void begin(
             DeadLetters deadLetters, Map<QueueRef, Long> deleted, BooleanSupplier full, Runnable then) {
-        Leases leases = deadLetters.leases();
-        Expiring expiring = new Expiring(deadLetters, deleted, full, then);
-        leases.loop().execute(() -> {
-            EventLoop.Timer timeout = leases.loop().at(leases.loop().nanoTime() + PATIENCE_NANOS, expiring::outOfTime);
-            expiring.next(timeout);
-        });
+        deadLetters.leases.loop().execute(new Expiring(deadLetters, deleted, full, then)::start);
+    }
+
+    private void start() {
+        timeout = leases.loop().at(leases.loop().nanoTime() + PATIENCE_NANOS, this::outOfTime);
+        next();
     }
 
     private void outOfTime() {
         log.warn("log trimming no longer waits for messages to move to the dead-letter queue begun={}", begun);
-        end(() -> {});
+        end();
     }
 
-    private void end(EventLoop.Timer timeout) {
+    private void end() {
         if (!over) {
             over = true;
             timeout.cancel();
@@ -102,18 +105,18 @@ public final class Expiring {
         return !over && begun < MOVES_MAX && !full.getAsBoolean();
     }
 
-    private void next(EventLoop.Timer timeout) {
-        leases.term().whenLeading(() -> nextGroup(timeout), () -> end(timeout));
+    private void next() {
+        deadLetters.term.whenLeading(this::nextGroup, this::end);
     }
 
-    private void nextGroup(EventLoop.Timer timeout) {
+    private void nextGroup() {
         if (groups.isEmpty() || !goesOn()) {
-            end(timeout);
+            end();
             return;
         }
         Map.Entry<LiveTerm.Key, Map<Integer, Long>> group = groups.removeFirst();
         LiveTerm.Key key = group.getKey();
-        Runnable whenOver = () -> leases.loop().execute(() -> next(timeout));
+        Runnable whenOver = () -> leases.loop().execute(this::next);
         // A dead-letter message that has reached the end of its retention is deleted.
         Optional<TopicView> topic = leases.topics()
                 .topic(key.topicId())
@@ -122,13 +125,12 @@ public final class Expiring {
             whenOver.run();
             return;
         }
-        boolean known = leases.term().knows(key);
-        leases.term()
-                .enter(
-                        key.group(),
-                        topic.get(),
-                        room -> new Moves(room, topic.get(), group.getValue(), known, whenOver).go(),
-                        whenOver);
+        boolean known = deadLetters.term.knows(key);
+        deadLetters.term.enter(
+                key.group(),
+                topic.get(),
+                room -> new Moves(room, topic.get(), group.getValue(), known, whenOver).go(),
+                whenOver);
     }
 
     /** The moves of one consumer group in one topic. */
@@ -190,14 +192,8 @@ public final class Expiring {
                 begun++;
                 underWay++;
                 QueueRef queue = new QueueRef(room.key.group(), room.key.topicId(), place.queueId);
-                deadLetters.add(new DeadLetters.Dead(
-                        room,
-                        queue,
-                        place.offset,
-                        lease.get(),
-                        REASON,
-                        DeadLetters.Way.THERE_AT_ONCE,
-                        this::oneIsOver));
+                deadLetters.add(
+                        new Dead(room, queue, place.offset, lease.get(), REASON, Way.THERE_AT_ONCE, this::oneIsOver));
             }
         }
 
@@ -231,7 +227,7 @@ public final class Expiring {
             boolean inUse = !room.waiters.isEmpty()
                     || room.subscription.held.nextExpiryMillis().isPresent();
             if (!known && !inUse && !room.closed()) {
-                leases.term().reopen(room.key);
+                deadLetters.term.reopen(room.key);
             }
             whenOver.run();
         }

@@ -12,7 +12,6 @@ import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.LetterProperties;
 import io.argosy.wire.name.ResourceNames;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -20,23 +19,20 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /** Lists the dead-letter messages that have not been redriven, one bounded page at a time. */
-public final class LetterList {
+public record LetterList(DeadLetters deadLetters, String group, Filter filter) {
 
     private static final int LETTERS_ENOUGH = 1000;
     private static final long BYTES_MAX = 4 << 20;
 
-    private LetterList() {}
-
     /** Reads the page that starts at the offset. Thread-safe. */
-    public static void look(Leases leases, String group, Filter filter, int queueId, long from, Consumer<Page> answer) {
-        leases.term()
-                .executeAsLeader(
-                        () -> leases.workers().execute(() -> lookHere(leases, group, filter, queueId, from, answer)),
-                        () -> answer.accept(Page.notLeading()));
+    public void look(int queueId, long from, Consumer<Page> answer) {
+        deadLetters.term.executeAsLeader(
+                () -> deadLetters.leases.workers().execute(() -> lookHere(queueId, from, answer)),
+                () -> answer.accept(new Page(false, List.of(), 0, List.of(), "")));
     }
 
-    private static void lookHere(
-            Leases leases, String group, Filter filter, int queueId, long from, Consumer<Page> answer) {
+    private void lookHere(int queueId, long from, Consumer<Page> answer) {
+        Leases leases = deadLetters.leases;
         Optional<TopicView> topic = leases.topics().topic(ResourceNames.DEAD_LETTER_PREFIX + group);
         if (topic.isEmpty()) {
             answer.accept(new Page(true, List.of(), 0, List.of(), ""));
@@ -53,40 +49,23 @@ public final class LetterList {
         QueueProgress gone = leases.applied()
                 .copyOf(new QueueRef(ResourceNames.REDRIVE_PREFIX + group, topicId, queueId))
                 .orElseGet(QueueProgress::new);
-        CompletableFuture<Void> unused = leases.scout()
-                .look(
-                        topicId,
-                        queueId,
-                        filter,
-                        Math.max(from, gone.base()),
-                        ends.get(queueId),
-                        LETTERS_ENOUGH,
-                        BYTES_MAX)
-                .handle((sight, failure) -> {
-                    answer.accept(
-                            sight == null
-                                    ? new Page(true, List.of(), from, ends, "they cannot be read now: " + failure)
-                                    : new Page(
-                                            true,
-                                            letters(group, queueId, gone, sight.wanted()),
-                                            sight.end(),
-                                            ends,
-                                            ""));
-                    return null;
+        long start = Math.max(from, gone.base());
+        CompletableFuture<?> unused = leases.scout()
+                .look(topicId, queueId, filter, start, ends.get(queueId), LETTERS_ENOUGH, BYTES_MAX)
+                .whenComplete((sight, failure) -> {
+                    if (sight == null) {
+                        answer.accept(new Page(true, List.of(), from, ends, "they cannot be read now: " + failure));
+                        return;
+                    }
+                    List<Letter> letters = sight.wanted().stream()
+                            .filter(stored -> !gone.isAcked(stored.offset()))
+                            .map(stored -> letter(queueId, stored))
+                            .toList();
+                    answer.accept(new Page(true, letters, sight.end(), ends, ""));
                 });
     }
 
-    private static List<Letter> letters(String group, int queueId, QueueProgress gone, List<StoredMessage> found) {
-        List<Letter> letters = new ArrayList<>();
-        for (StoredMessage stored : found) {
-            if (!gone.isAcked(stored.offset())) {
-                letters.add(letter(group, queueId, stored));
-            }
-        }
-        return letters;
-    }
-
-    private static Letter letter(String group, int queueId, StoredMessage stored) {
+    private Letter letter(int queueId, StoredMessage stored) {
         EditableMessage message;
         try {
             message = EditableMessage.parse(stored.bytes());

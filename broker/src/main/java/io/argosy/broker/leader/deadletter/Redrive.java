@@ -5,6 +5,7 @@ import io.argosy.broker.leader.deadletter.DeadLetterCalls.Page;
 import io.argosy.broker.leader.deadletter.DeadLetterCalls.RedriveOptions;
 import io.argosy.broker.leader.deadletter.DeadLetterCalls.Redriven;
 import io.argosy.broker.leader.leases.Leases;
+import io.argosy.broker.leader.leases.LiveTerm;
 import io.argosy.broker.leader.leases.LiveTerm.Room;
 import io.argosy.broker.log.EditableMessage;
 import io.argosy.broker.state.filter.Filter;
@@ -40,97 +41,55 @@ public final class Redrive {
             .thenComparing(Letter::originQueue)
             .thenComparing(Letter::originOffset);
 
-    private final Leases leases;
     private final DeadLetters deadLetters;
-    private final TopicView topic;
-    private final String group;
-    private final List<Letter> letters;
+    private final LiveTerm term;
+
+    /** The consumer group that owns the dead-letter queue. */
+    private final String owner;
+
     private final RedriveOptions options;
     private final Consumer<Redriven> answer;
-
-    private Optional<Room> room = Optional.empty();
     private int left;
     private int moved;
     private String problem = "";
 
-    private Redrive(
-            DeadLetters deadLetters,
-            TopicView topic,
-            String group,
-            List<Letter> letters,
-            RedriveOptions options,
-            Consumer<Redriven> answer) {
-        this.options = options;
+    public Redrive(DeadLetters deadLetters, String owner, RedriveOptions options, Consumer<Redriven> answer) {
         this.deadLetters = deadLetters;
-        this.leases = deadLetters.leases();
-        this.topic = topic;
-        this.group = group;
-        this.letters = letters;
-        this.left = letters.size();
+        this.term = deadLetters.term;
+        this.owner = owner;
+        this.options = options;
         this.answer = answer;
     }
 
-    /** Redrives the listed messages. Thread-safe. */
-    public static void begin(
-            DeadLetters deadLetters,
-            String group,
-            List<Letter> letters,
-            RedriveOptions options,
-            Consumer<Redriven> answer) {
-        Leases leases = deadLetters.leases();
-        Optional<TopicView> topic = leases.topics().topic(ResourceNames.DEAD_LETTER_PREFIX + group);
+    /** Redrives the listed messages. Can be called on any thread. */
+    public void start(List<Letter> letters) {
+        Optional<TopicView> topic = deadLetters.leases.topics().topic(ResourceNames.DEAD_LETTER_PREFIX + owner);
         if (topic.isEmpty() || letters.isEmpty()) {
             answer.accept(new Redriven(true, 0, ""));
-            return;
+        } else {
+            term.executeAsLeader(() -> enter(topic.get(), letters), this::notLeader);
         }
-        Redrive redrive =
-                new Redrive(deadLetters, topic.get(), ResourceNames.REDRIVE_PREFIX + group, letters, options, answer);
-        leases.term().executeAsLeader(redrive::enter, redrive::notLeader);
     }
 
-    /** Finds up to {@code max} messages that match the filter, and redrives them. Thread-safe. */
-    public static void begin(
-            DeadLetters deadLetters,
-            String group,
-            Filter filter,
-            int max,
-            RedriveOptions options,
-            Consumer<Redriven> answer) {
-        find(deadLetters, group, filter, max, options, new ArrayList<>(), 0, 0, answer);
+    /** Finds up to {@code max} messages that match the filter, and redrives them. Can be called on any thread. */
+    public void start(Filter filter, int max) {
+        find(new LetterList(deadLetters, owner, filter), max, new ArrayList<>(), 0, 0);
     }
 
-    private static void find(
-            DeadLetters deadLetters,
-            String group,
-            Filter filter,
-            int max,
-            RedriveOptions options,
-            List<Letter> found,
-            int queueId,
-            long from,
-            Consumer<Redriven> answer) {
-        LetterList.look(deadLetters.leases(), group, filter, queueId, from, page -> {
+    private void find(LetterList list, int max, List<Letter> found, int queueId, long from) {
+        list.look(queueId, from, page -> {
             found.addAll(page.letters());
             boolean atItsEnd = isAtItsEnd(page, queueId);
             if (!page.leading()) {
-                answer.accept(Redriven.notLeading());
+                notLeader();
             } else if (!page.problem().isEmpty()) {
                 answer.accept(new Redriven(true, 0, page.problem()));
             } else if (found.size() >= max
                     || (atItsEnd && queueId + 1 >= page.ends().size())) {
                 found.sort(BY_ORIGIN);
-                begin(deadLetters, group, List.copyOf(found.subList(0, Math.min(max, found.size()))), options, answer);
+                start(List.copyOf(found.subList(0, Math.min(max, found.size()))));
             } else {
-                find(
-                        deadLetters,
-                        group,
-                        filter,
-                        max,
-                        options,
-                        found,
-                        atItsEnd ? queueId + 1 : queueId,
-                        atItsEnd ? 0 : page.next(),
-                        answer);
+                find(list, max, found, atItsEnd ? queueId + 1 : queueId, atItsEnd ? 0 : page.next());
             }
         });
     }
@@ -152,18 +111,19 @@ public final class Redrive {
         return queueId >= page.ends().size() || page.next() >= page.ends().get(queueId);
     }
 
-    private void enter() {
-        leases.term().mention(group);
-        leases.term().enter(group, topic, this::entered, this::notLeader);
+    private void enter(TopicView topic, List<Letter> letters) {
+        String group = ResourceNames.REDRIVE_PREFIX + owner;
+        term.mention(group);
+        term.enter(group, topic, room -> entered(room, topic, letters), this::notLeader);
     }
 
     private void notLeader() {
-        answer.accept(Redriven.notLeading());
+        answer.accept(new Redriven(false, 0, ""));
     }
 
-    private void entered(Room opened) {
-        room = Optional.of(opened);
-        opened.subscription.held.expire(leases.clock().millis());
+    private void entered(Room room, TopicView topic, List<Letter> letters) {
+        left = letters.size();
+        room.subscription.held.expire(deadLetters.leases.clock().millis());
         Map<String, Deque<Letter>> byGroup = new HashMap<>();
         Collection<Deque<Letter>> lanes = new ArrayList<>();
         for (Letter letter : letters) {
@@ -175,51 +135,48 @@ public final class Redrive {
             }
             lane.addLast(letter);
         }
-        lanes.forEach(this::next);
-        opened.wake();
+        lanes.forEach(lane -> next(room, topic, lane));
+        room.wake();
     }
 
     /** Moves the next message of a message group that has not been redriven yet. */
-    private void next(Deque<Letter> lane) {
+    private void next(Room room, TopicView topic, Deque<Letter> lane) {
         while (!lane.isEmpty()) {
             Letter letter = lane.removeFirst();
-            Optional<Lease> lease = lease(letter);
+            Optional<Lease> lease = lease(room, topic, letter);
             if (lease.isPresent()) {
                 deadLetters.add(new DeadLetters.Dead(
-                        room.orElseThrow(),
-                        new QueueRef(group, topic.topicId(), letter.queueId()),
+                        room,
+                        new QueueRef(room.key.group(), topic.topicId(), letter.queueId()),
                         letter.offset(),
                         lease.get(),
                         "",
                         options.onlyThisGroup() ? DeadLetters.Way.BACK_TO_GROUP : DeadLetters.Way.BACK,
                         options.refusing(),
-                        failure -> oneIsOver(lane, failure)));
+                        failure -> oneIsOver(room, topic, lane, failure)));
                 return;
             }
             left--;
         }
         if (left == 0) {
-            answer.accept(new Redriven(!room.orElseThrow().closed(), moved, problem));
+            answer.accept(new Redriven(!room.closed(), moved, problem));
         }
     }
 
-    private Optional<Lease> lease(Letter letter) {
-        Room opened = room.orElseThrow();
-        boolean exists = !opened.closed()
+    private Optional<Lease> lease(Room room, TopicView topic, Letter letter) {
+        Leases leases = deadLetters.leases;
+        boolean exists = !room.closed()
                 && letter.queueId() >= 0
                 && letter.queueId() < topic.queueCount()
                 && letter.offset() >= 0
                 && letter.offset() < leases.queueMessages().maxOffset(topic.topicId(), letter.queueId());
+        long untilMillis = leases.clock().millis() + LEASE_MILLIS;
         return exists
-                ? opened.subscription.held.takeAway(
-                        letter.queueId(),
-                        letter.offset(),
-                        leases.clock().millis() + LEASE_MILLIS,
-                        leases.term().nextNonce())
+                ? room.subscription.held.takeAway(letter.queueId(), letter.offset(), untilMillis, term.nextNonce())
                 : Optional.empty();
     }
 
-    private void oneIsOver(Deque<Letter> lane, String failure) {
+    private void oneIsOver(Room room, TopicView topic, Deque<Letter> lane, String failure) {
         left--;
         if (failure.isEmpty()) {
             moved++;
@@ -228,6 +185,6 @@ public final class Redrive {
             left -= lane.size();
             lane.clear();
         }
-        next(lane);
+        next(room, topic, lane);
     }
 }

@@ -4,8 +4,6 @@ import io.argosy.broker.state.command.KeepFilters;
 import io.argosy.broker.state.command.KeptFilter;
 import io.argosy.broker.state.filter.Filter;
 import io.argosy.broker.state.filter.IllegalFilterException;
-import io.argosy.broker.state.group.AppliedProgress;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -35,19 +33,9 @@ final class AbsentFilters {
 
     private static final long TOLD_AGAIN_MILLIS_MIN = TimeUnit.SECONDS.toMillis(10);
 
-    /** Replicates filter updates. */
-    interface Log {
-
-        /** @param done runs on the event loop once the command is applied, and never if the command is lost */
-        void tell(KeepFilters command, Runnable done);
-    }
-
     private final String group;
     private final int topicId;
-    private final AppliedProgress applied;
-    private final GroupPolicies policies;
-    private final InstantSource clock;
-    private final Log log;
+    private final Leases context;
 
     /** The time when each filter was last in use. A filter is removed once it is known that no client uses it. */
     private final Map<Filter, Long> seen = new HashMap<>();
@@ -57,30 +45,14 @@ final class AbsentFilters {
     private long tellsFromMillis;
     private long pauseMillis = TOLD_MILLIS;
 
-    /**
-     * @param readBefore whether the group has read the topic without a stored filter, and thus accepted all messages
-     */
-    AbsentFilters(
-            String group,
-            int topicId,
-            AppliedProgress applied,
-            GroupPolicies policies,
-            InstantSource clock,
-            Log log,
-            boolean readBefore) {
+    AbsentFilters(Leases context, String group, int topicId) {
+        this.context = context;
         this.group = group;
         this.topicId = topicId;
-        this.applied = applied;
-        this.policies = policies;
-        this.clock = clock;
-        this.log = log;
-        if (readBefore) {
-            askedForAll();
-        }
     }
 
     void askedForAll() {
-        seen.put(Filter.ALL, clock.millis());
+        seen.put(Filter.ALL, context.clock().millis());
     }
 
     /**
@@ -103,15 +75,15 @@ final class AbsentFilters {
      * @param complete whether the filters of all clients are known
      */
     Set<Filter> beside(Set<Filter> now, boolean complete) {
-        if (!policies.filtersAreKept()) {
+        if (!context.policies().filtersAreKept()) {
             return Set.of();
         }
         Map<Filter, Long> used = stored();
         if (used.isEmpty() && untold.isEmpty() && now.stream().allMatch(Filter::isAll)) {
             return Set.of();
         }
-        long nowMillis = clock.millis();
-        long keepMillis = policies.keepFilters(group).toMillis();
+        long nowMillis = context.clock().millis();
+        long keepMillis = context.policies().keepFilters(group).toMillis();
         now.forEach(filter -> seen.put(filter, nowMillis));
         if (complete) {
             seen.forEach((filter, millis) -> {
@@ -142,7 +114,7 @@ final class AbsentFilters {
     /** Returns the replicated time of last use of each filter. */
     private Map<Filter, Long> stored() {
         Map<Filter, Long> stored = new HashMap<>();
-        for (KeptFilter kept : applied.keptFilters(group, topicId)) {
+        for (KeptFilter kept : context.applied().keptFilters(group, topicId)) {
             parse(kept).ifPresent(filter -> stored.put(filter, kept.usedMillis()));
         }
         return stored;
@@ -159,8 +131,12 @@ final class AbsentFilters {
             told.forEach((filter, usedMillis) -> news.add(kept(filter, usedMillis)));
             over.forEach(filter -> news.add(kept(filter, 0)));
             news.sort(KeptFilter.BY_EXPRESSION);
-            // Once applied, only the replicated state counts, so that an operator can remove a filter.
-            log.tell(new KeepFilters(nowMillis, group, topicId, news), () -> told.forEach(untold::remove));
+            context.proposals().propose(new KeepFilters(nowMillis, group, topicId, news), outcome -> {
+                if (outcome.isDone()) {
+                    // Once applied, only the replicated state counts, so that an operator can remove a filter.
+                    context.loop().execute(() -> told.forEach(untold::remove));
+                }
+            });
         }
     }
 

@@ -129,15 +129,13 @@ public final class ChangeProposer {
 
     /** Discards the pending changes, because this replica is no longer the leader. */
     void abandon() {
-        List<Consumer<Outcome<?>>> answers = pendingAnswers;
         pending = new ArrayList<>();
         pendingGroups = new LinkedHashSet<>();
-        pendingAnswers = new ArrayList<>();
         urgent = false;
         delay.ifPresent(EventLoop.Timer::cancel);
         delay = Optional.empty();
         inFlight.ifPresent(entry -> entry.abandoned = true);
-        answers.forEach(answer -> answer.accept(NOT_LEADER));
+        takeAnswers().forEach(answer -> answer.accept(NOT_LEADER));
     }
 
     /**
@@ -176,10 +174,7 @@ public final class ChangeProposer {
         ConsumeCommand command = new ConsumeCommand(clock.millis(), List.copyOf(pendingGroups), changes);
         pendingGroups = new LinkedHashSet<>();
         // The listeners wait for the entry that contains the last pending change.
-        List<Consumer<Outcome<?>>> answers = pending.isEmpty() ? pendingAnswers : new ArrayList<>();
-        if (pending.isEmpty()) {
-            pendingAnswers = new ArrayList<>();
-        }
+        List<Consumer<Outcome<?>>> answers = pending.isEmpty() ? takeAnswers() : new ArrayList<>();
         InFlight entry = new InFlight(command.encode(), answers, loop.nanoTime());
         inFlight = Optional.of(entry);
         send(entry);
@@ -235,11 +230,15 @@ public final class ChangeProposer {
         }
         if (loop.nanoTime() - entry.sinceNanos > ConsumeConfig.BUSY_PATIENCE.toNanos()) {
             entry.finish(later);
-            List<Consumer<Outcome<?>>> answers = pendingAnswers;
-            pendingAnswers = new ArrayList<>();
-            answers.forEach(answer -> answer.accept(later));
+            takeAnswers().forEach(answer -> answer.accept(later));
         }
         send(entry);
+    }
+
+    private List<Consumer<Outcome<?>>> takeAnswers() {
+        List<Consumer<Outcome<?>>> answers = pendingAnswers;
+        pendingAnswers = new ArrayList<>();
+        return answers;
     }
 
     private static final class InFlight {

@@ -23,8 +23,8 @@ public final class ConsumeThread implements EventLoop {
     private final LongSupplier nanoClock;
     private final Consumer<Throwable> onFatal;
     private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
-    private final TreeSet<Alarm> alarms = new TreeSet<>(
-            Comparator.comparingLong((Alarm alarm) -> alarm.nanoTime).thenComparingLong(alarm -> alarm.number));
+    private final TreeSet<Alarm> alarms =
+            new TreeSet<>(Comparator.comparingLong(Alarm::nanoTime).thenComparingLong(Alarm::number));
     private final Thread thread;
     private Runnable turnEnd = () -> {};
     private long alarmsGiven;
@@ -108,16 +108,5 @@ public final class ConsumeThread implements EventLoop {
         return alarms.isEmpty() ? FOREVER_NANOS : Math.max(0, alarms.first().nanoTime - nanoTime());
     }
 
-    private static final class Alarm {
-
-        private final long nanoTime;
-        private final long number;
-        private final Runnable task;
-
-        Alarm(long nanoTime, long number, Runnable task) {
-            this.nanoTime = nanoTime;
-            this.number = number;
-            this.task = task;
-        }
-    }
+    private record Alarm(long nanoTime, long number, Runnable task) {}
 }

@@ -1,7 +1,6 @@
 package io.argosy.broker.leader.leases;
 
 import io.argosy.broker.leader.leases.Scout.Sight;
-import io.argosy.broker.leader.session.ClientLiveness;
 import io.argosy.broker.state.filter.Filter;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.StoreClosedException;
@@ -12,7 +11,6 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -38,10 +36,8 @@ final class FilterLooks implements Selection.Outside {
 
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final Scout scout;
+    private final Leases context;
     private final EventLoop loop;
-    private final Executor workers;
-    private final ClientLiveness liveness;
     private final AbsentFilters absentFilters;
     private final String group;
     private final TopicView topic;
@@ -53,19 +49,10 @@ final class FilterLooks implements Selection.Outside {
     private long audienceUntilNanos;
     private boolean judgesAgain;
 
-    FilterLooks(
-            Scout scout,
-            EventLoop loop,
-            Executor workers,
-            ClientLiveness liveness,
-            AbsentFilters absentFilters,
-            String group,
-            TopicView topic) {
-        this.absentFilters = absentFilters;
-        this.scout = scout;
-        this.loop = loop;
-        this.workers = workers;
-        this.liveness = liveness;
+    FilterLooks(Leases context, String group, TopicView topic) {
+        this.context = context;
+        this.loop = context.loop();
+        this.absentFilters = new AbsentFilters(context, group, topic.topicId());
         this.group = group;
         this.topic = topic;
         this.audienceUntilNanos = loop.nanoTime();
@@ -90,7 +77,7 @@ final class FilterLooks implements Selection.Outside {
         Set<Filter> newest = new HashSet<>(askedNow);
         if (loop.nanoTime() - audienceUntilNanos >= 0 || !newest.equals(asked)) {
             asked = newest;
-            Optional<Set<Filter>> living = liveness.filters(group, topic.name());
+            Optional<Set<Filter>> living = context.liveness().filters(group, topic.name());
             Set<Filter> present = new HashSet<>(living.orElse(Set.of()));
             present.addAll(asked);
             Set<Filter> absent = absentFilters.beside(present, living.isPresent());
@@ -120,10 +107,10 @@ final class FilterLooks implements Selection.Outside {
     @Override
     public void look(int queueId, Lookahead ahead, long limit) {
         long from = ahead.end();
-        workers.execute(() -> {
+        context.workers().execute(() -> {
             CompletableFuture<Sight> sight;
             try {
-                sight = scout.look(topic.topicId(), queueId, ahead.filter, from, limit, ENOUGH, BYTES_MAX);
+                sight = context.scout().look(topic.topicId(), queueId, ahead.filter, from, limit, ENOUGH, BYTES_MAX);
             } catch (StoreClosedException e) {
                 return; // The replica is stopping, and the loop takes no more results.
             } catch (RuntimeException e) {
@@ -136,9 +123,9 @@ final class FilterLooks implements Selection.Outside {
 
     @Override
     public void lookAtGroups(int queueId, long from, long limit) {
-        workers.execute(() -> {
+        context.workers().execute(() -> {
             try {
-                Scout.GroupSight sight = scout.groups(topic.topicId(), queueId, from, limit);
+                Scout.GroupSight sight = context.scout().groups(topic.topicId(), queueId, from, limit);
                 loop.execute(() -> whileOpen(opened -> {
                     opened.subscription.groupsSeen(queueId, sight.minOffset(), sight.first(), sight.hashes());
                     opened.wake();
@@ -196,11 +183,7 @@ final class FilterLooks implements Selection.Outside {
                     queueId,
                     ahead.end(),
                     failure);
-            loop.at(loop.nanoTime() + RETRY_NANOS, () -> {
-                if (!opened.closed()) {
-                    look(queueId, ahead, limit);
-                }
-            });
+            loop.at(loop.nanoTime() + RETRY_NANOS, () -> whileOpen(still -> look(queueId, ahead, limit)));
             return;
         }
         opened.subscription.looked(

@@ -11,37 +11,22 @@ import java.util.function.BooleanSupplier;
 /**
  * Resolves the delivery settings of a consumer group from its own settings, the defaults and the feature level.
  * Thread-safe.
+ *
+ * @param deadLetters whether the feature level has dead-letter queues
+ * @param filtersKept whether the feature level allows consumers' filters to be replicated
+ * @param backoff whether a consumer group may back off when all its messages fail
+ * @param ackTimeouts whether the feature level has acknowledgement timeouts and renewable leases
  */
-public final class GroupPolicies {
-
-    private final AppliedProgress applied;
-    private final BooleanSupplier attemptsEnd;
-    private final BooleanSupplier filtersKept;
-    private final BooleanSupplier groupsWait;
-    private final BooleanSupplier ackTimeouts;
-
-    /**
-     * @param attemptsEnd whether the feature level has dead-letter queues
-     * @param filtersKept whether the feature level allows consumers' filters to be replicated
-     * @param groupsWait whether a consumer group may back off when all its messages fail
-     * @param ackTimeouts whether the feature level has acknowledgement timeouts and renewable leases
-     */
-    public GroupPolicies(
-            AppliedProgress applied,
-            BooleanSupplier attemptsEnd,
-            BooleanSupplier filtersKept,
-            BooleanSupplier groupsWait,
-            BooleanSupplier ackTimeouts) {
-        this.ackTimeouts = ackTimeouts;
-        this.applied = applied;
-        this.attemptsEnd = attemptsEnd;
-        this.filtersKept = filtersKept;
-        this.groupsWait = groupsWait;
-    }
+public record GroupPolicies(
+        AppliedProgress applied,
+        BooleanSupplier deadLetters,
+        BooleanSupplier filtersKept,
+        BooleanSupplier backoff,
+        BooleanSupplier ackTimeouts) {
 
     /** Returns whether delivery attempts are limited, so that messages can be dead-lettered. */
     public boolean attemptsEnd() {
-        return attemptsEnd.getAsBoolean();
+        return deadLetters.getAsBoolean();
     }
 
     /** Returns whether leases can be renewed and late acknowledgements are accepted, by every possible leader. */
@@ -71,7 +56,7 @@ public final class GroupPolicies {
 
     /** Returns whether the group backs off when all its messages fail. See {@link Outage}. */
     boolean waitsIfAllFail(String group) {
-        return groupsWait.getAsBoolean() && applied.settings(group).waitsIfAllFail();
+        return backoff.getAsBoolean() && applied.settings(group).waitsIfAllFail();
     }
 
     /**

@@ -135,9 +135,9 @@ public final class KeptMessages {
         QueueProgress progress =
                 leases.applied().copyOf(new QueueRef(group, topicId, queueId)).orElseGet(QueueProgress::new);
         long end = leases.queueMessages().maxOffset(topicId, queueId);
-        CompletableFuture<Void> unused = leases.scout()
+        CompletableFuture<?> unused = leases.scout()
                 .look(topicId, queueId, count.filter, progress.nextUnacked(count.from), end, ENOUGH, BYTES_MAX)
-                .handle((sight, failure) -> {
+                .whenComplete((sight, failure) -> {
                     if (sight == null) {
                         log.warn(
                                 "messages cannot be counted now topic={} queueId={}",
@@ -156,7 +156,6 @@ public final class KeptMessages {
                         count.from = 0;
                     }
                     goOn(at);
-                    return null;
                 });
     }
 }

@@ -2,9 +2,6 @@ package io.argosy.broker.leader.leases;
 
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.Proposals;
-import io.argosy.broker.leader.core.WorkingMemory;
-import io.argosy.broker.leader.session.ClientLiveness;
-import io.argosy.broker.state.command.KeepFilters;
 import io.argosy.broker.state.command.WhenFull;
 import io.argosy.broker.state.group.AppliedProgress;
 import io.argosy.broker.state.group.Lease;
@@ -12,7 +9,6 @@ import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.group.QueueRef;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.broker.state.topic.Topics;
 import io.argosy.raft.RaftNode;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.LeaseRenewal;
@@ -33,7 +29,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -82,8 +77,10 @@ public final class LiveTerm {
 
     public record Key(String group, int topicId) {}
 
-    /** A message whose last delivery attempt has failed. */
-    public record Failed(Room room, QueueRef queue, long offset, Lease lease, String reason) {}
+    /** Receives the messages whose last delivery attempt has failed. */
+    public interface ExhaustedListener {
+        void accept(Room room, QueueRef queue, long offset, Lease lease, String reason);
+    }
 
     /** A subscription with its long-polling requests and timers. */
     public final class Room {
@@ -220,6 +217,10 @@ public final class LiveTerm {
                     subscription.held.count());
         }
 
+        private void advance(int queueId, long end) {
+            subscription.advanced(queueId, end, id -> context.queueMessages().minOffset(key.topicId, id));
+        }
+
         private void close() {
             closed = true;
             subscription.close();
@@ -227,22 +228,13 @@ public final class LiveTerm {
         }
     }
 
-    private final RaftNode raft;
-    private final Leadership leadership;
-    private final Proposals proposals;
+    private final Leases context;
     private final EventLoop loop;
     private final InstantSource clock;
-    private final ConsumeConfig config;
     private final AppliedProgress applied;
-    private final QueueMessages queueMessages;
     private final ChangeProposer proposer;
-    private final Executor workers;
-    private final Scout scout;
-    private final ClientLiveness liveness;
     private final GroupPolicies policies;
-    private final Consumer<Failed> deadLetters;
-    private final Topics topics;
-    private final WorkingMemory memory;
+    private final ExhaustedListener deadLetters;
 
     private State state = State.FOLLOWING;
     private long term;
@@ -252,7 +244,7 @@ public final class LiveTerm {
 
     private long noncesGiven;
     private final List<Undecided> whenLeading = new ArrayList<>();
-    private final List<Runnable> onEnd = new ArrayList<>();
+    private Runnable onEnd = () -> {};
     private final ConsumersAtWork consumers;
     private final ResponsesInFlight responses = new ResponsesInFlight();
     private final Map<Key, Room> rooms = new LinkedHashMap<>();
@@ -266,44 +258,20 @@ public final class LiveTerm {
 
     private Optional<CompletableFuture<Void>> confirmation = Optional.empty();
 
-    public LiveTerm(
-            RaftNode raft,
-            Leadership leadership,
-            Proposals proposals,
-            EventLoop loop,
-            InstantSource clock,
-            ConsumeConfig config,
-            AppliedProgress applied,
-            QueueMessages queueMessages,
-            ChangeProposer proposer,
-            Executor workers,
-            ClientLiveness liveness,
-            GroupPolicies policies,
-            Consumer<Failed> deadLetters,
-            Topics topics,
-            WorkingMemory memory) {
-        this.topics = topics;
-        this.memory = memory;
-        this.policies = policies;
+    public LiveTerm(Leases context, ExhaustedListener deadLetters) {
+        this.context = context;
+        this.loop = context.loop();
+        this.clock = context.clock();
+        this.applied = context.applied();
+        this.proposer = context.proposer();
+        this.policies = context.policies();
         this.deadLetters = deadLetters;
-        this.raft = raft;
-        this.leadership = leadership;
-        this.proposals = proposals;
-        this.loop = loop;
-        this.clock = clock;
-        this.config = config;
-        this.applied = applied;
-        this.queueMessages = queueMessages;
-        this.proposer = proposer;
-        this.workers = workers;
-        this.scout = new Scout(queueMessages, workers);
-        this.consumers = new ConsumersAtWork(loop, liveness::saidGoodbye);
-        this.liveness = liveness;
+        this.consumers = new ConsumersAtWork(loop, context.liveness()::saidGoodbye);
     }
 
-    /** Adds a listener that runs at the end of each term, after the subscriptions are closed. */
+    /** Sets the listener that runs at the end of each term, after the subscriptions are closed. */
     public void onEnd(Runnable listener) {
-        onEnd.add(listener);
+        onEnd = listener;
     }
 
     public void leadership(Leadership.View view) {
@@ -371,7 +339,7 @@ public final class LiveTerm {
         confirmation.ifPresent(waiting -> readIndex(failure -> {
             if (failure.isPresent()) {
                 waiting.completeExceptionally(failure.get());
-            } else if (leadership.view().term() != confirmed) {
+            } else if (context.leadership().view().term() != confirmed) {
                 // This replica is the leader of a later term, which does not know the earlier leases.
                 waiting.completeExceptionally(new RaftNode.NotLeaderException("its term is over"));
             } else {
@@ -438,7 +406,8 @@ public final class LiveTerm {
     private void openToConfirm(Key key, SubscriptionHistory history) {
         boolean hasLeases = applied.copyOf(key.group, key.topicId).values().stream()
                 .anyMatch(queue -> !queue.leases().isEmpty());
-        topics.topic(key.topicId)
+        context.topics()
+                .topic(key.topicId)
                 .filter(topic -> hasLeases)
                 .ifPresentOrElse(topic -> newRoom(key, topic), history.deliveryNanos::clear);
     }
@@ -487,7 +456,7 @@ public final class LiveTerm {
     public void advanced(int topicId, int queueId, long maxOffset) {
         for (Room room : roomsOfTopic.getOrDefault(topicId, Set.of())) {
             if (room.open) {
-                room.subscription.advanced(queueId, maxOffset, id -> queueMessages.minOffset(topicId, id));
+                room.advance(queueId, maxOffset);
                 room.wake();
             } else {
                 room.advancedMeanwhile.merge(queueId, maxOffset, Math::max);
@@ -606,8 +575,9 @@ public final class LiveTerm {
 
     /** @param listener receives the failure, or empty on success; called on any thread */
     private void readIndex(Consumer<Optional<Throwable>> listener) {
-        CompletableFuture<Long> unused =
-                raft.readIndex().whenComplete((index, failure) -> listener.accept(Optional.ofNullable(failure)));
+        CompletableFuture<Long> unused = context.raft()
+                .readIndex()
+                .whenComplete((index, failure) -> listener.accept(Optional.ofNullable(failure)));
     }
 
     private void begin() {
@@ -640,24 +610,20 @@ public final class LiveTerm {
             room.whenOpen.forEach(Runnable::run);
             room.waiters.forEach(Waiter::notLeader);
         });
-        onEnd.forEach(Runnable::run);
+        onEnd.run();
     }
 
     /** @param known the topic as the request saw it, which may have changed since */
     private Room newRoom(Key key, TopicView known) {
-        TopicView topic = topics.topic(key.topicId).orElse(known);
+        TopicView topic = context.topics().topic(key.topicId).orElse(known);
         Map<Integer, QueueProgress> progress = applied.copyOf(key.group, key.topicId);
-        AbsentFilters absentFilters = new AbsentFilters(
-                key.group,
-                key.topicId,
-                applied,
-                policies,
-                clock,
-                this::propose,
-                policies.filtersAreKept()
-                        && progress.values().stream().anyMatch(QueueProgress::opened)
-                        && applied.keptFilters(key.group, key.topicId).isEmpty());
-        FilterLooks filterLooks = new FilterLooks(scout, loop, workers, liveness, absentFilters, key.group, topic);
+        FilterLooks filterLooks = new FilterLooks(context, key.group, topic);
+        if (policies.filtersAreKept()
+                && progress.values().stream().anyMatch(QueueProgress::opened)
+                && applied.keptFilters(key.group, key.topicId).isEmpty()) {
+            // The group has read the topic without a stored filter, so it accepted all messages.
+            filterLooks.askedForAll();
+        }
         HeldMessages.Journal journal = (queue, change) -> {
             if (change instanceof ProgressChange.Acked) {
                 proposer.now(queue, change);
@@ -679,8 +645,8 @@ public final class LiveTerm {
                 key.topicId,
                 topic.queueCount(),
                 topic.isFifo(),
-                config,
-                memory,
+                context.config(),
+                context.memory(),
                 journal,
                 filterLooks,
                 ends,
@@ -694,20 +660,11 @@ public final class LiveTerm {
         roomsOfTopic.computeIfAbsent(key.topicId, id -> new LinkedHashSet<>()).add(room);
         boolean latest = progress.isEmpty() && policies.startsAtTheEnd(key.group);
         // Use a worker, because after a restart the end of each queue is read from the store.
-        workers.execute(() -> {
+        context.workers().execute(() -> {
             List<Found> found = look(topic, progress, latest);
             loop.execute(() -> open(room, found, latest));
         });
         return room;
-    }
-
-    /** Proposes a filter update. {@link AbsentFilters} repeats it if it is lost. */
-    private void propose(KeepFilters command, Runnable done) {
-        proposals.propose(command, outcome -> {
-            if (outcome.isDone()) {
-                loop.execute(done);
-            }
-        });
     }
 
     /** Applies the group's attempt limit. Messages in a dead-letter queue have no limit. */
@@ -729,7 +686,7 @@ public final class LiveTerm {
 
         @Override
         public void failed(QueueRef queue, long offset, Lease lease, String reason) {
-            deadLetters.accept(new Failed(room.orElseThrow(), queue, offset, lease, reason));
+            deadLetters.accept(room.orElseThrow(), queue, offset, lease, reason);
         }
     }
 
@@ -738,12 +695,12 @@ public final class LiveTerm {
     private List<Found> look(TopicView topic, Map<Integer, QueueProgress> progress, boolean latest) {
         List<Found> found = new ArrayList<>();
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
-            long end = queueMessages.maxOffset(topic.topicId(), queueId);
+            long end = context.queueMessages().maxOffset(topic.topicId(), queueId);
             // Open an empty queue too in two cases. A topic that retains unread messages does so only for groups with
             // an offset. And a group that starts at the latest message needs an offset, or the next leader would start
             // it later.
             if (end > 0 || latest || progress.containsKey(queueId) || topic.whenFull() == WhenFull.REFUSE) {
-                long start = latest ? end : queueMessages.minOffset(topic.topicId(), queueId);
+                long start = latest ? end : context.queueMessages().minOffset(topic.topicId(), queueId);
                 QueueProgress known = progress.getOrDefault(queueId, new QueueProgress());
                 // Start no earlier than the offset that pull consumers have committed.
                 found.add(new Found(
@@ -783,8 +740,7 @@ public final class LiveTerm {
         if (room.closed) {
             return;
         }
-        room.advancedMeanwhile.forEach((queueId, end) ->
-                room.subscription.advanced(queueId, end, id -> queueMessages.minOffset(room.key.topicId, id)));
+        room.advancedMeanwhile.forEach(room::advance);
         room.advancedMeanwhile.clear();
         HeldMessages held = room.subscription.held;
         held.doubtEarlierLeaders(beganMillis);

@@ -54,26 +54,21 @@ public interface QueueMessages extends QueueEnds {
 
             @Override
             public long tags(int topicId, int queueId, long offset, int messagesMax, TagVisitor visitor) {
-                long end = offset;
-                for (MessageRun run : index.locate(topicId, queueId, offset, messagesMax)) {
-                    for (int i = 0; i < run.count(); i++) {
-                        visitor.visit(run.baseOffset() + i, run.tagHash(i));
-                    }
-                    end = run.endOffset();
-                }
-                return end;
+                return visit(index.locate(topicId, queueId, offset, messagesMax), offset, true, visitor);
             }
 
             @Override
             public long groups(int topicId, int queueId, long offset, int messagesMax, TagVisitor visitor) {
-                long end = offset;
-                for (MessageRun run : index.locate(topicId, queueId, offset, messagesMax)) {
+                return visit(index.locate(topicId, queueId, offset, messagesMax), offset, false, visitor);
+            }
+
+            private long visit(List<MessageRun> runs, long offset, boolean tags, TagVisitor visitor) {
+                for (MessageRun run : runs) {
                     for (int i = 0; i < run.count(); i++) {
-                        visitor.visit(run.baseOffset() + i, run.groupHash(i));
+                        visitor.visit(run.baseOffset() + i, tags ? run.tagHash(i) : run.groupHash(i));
                     }
-                    end = run.endOffset();
                 }
-                return end;
+                return runs.isEmpty() ? offset : runs.get(runs.size() - 1).endOffset();
             }
 
             @Override

@@ -13,8 +13,6 @@ public final class ResponsesInFlight {
 
     private final Map<Long, HandOut> byAttemptKey = new ConcurrentHashMap<>();
 
-    ResponsesInFlight() {}
-
     /** Records a response. It replaces an earlier response to the same attempt id. */
     public void add(HandOut response) {
         if (response.attemptKey() != 0) {

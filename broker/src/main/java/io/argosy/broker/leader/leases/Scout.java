@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * index and reads only likely matches; for an SQL filter it reads every message. Each scan is bounded and reports where
  * it stopped.
  */
-public final class Scout {
+public record Scout(QueueMessages queueMessages, Executor workers) {
 
     private static final int INDEX_MESSAGES = 4096;
     private static final int LOOK_MESSAGES_MAX = 65_536;
@@ -33,14 +33,6 @@ public final class Scout {
     public record Sight(long end, List<StoredMessage> wanted) {}
 
     private record Range(long first, long end) {}
-
-    private final QueueMessages queueMessages;
-    private final Executor workers;
-
-    public Scout(QueueMessages queueMessages, Executor workers) {
-        this.queueMessages = queueMessages;
-        this.workers = workers;
-    }
 
     /**
      * Scans from the offset up to the limit, or until enough messages match. Must be called on a worker.
@@ -128,18 +120,10 @@ public final class Scout {
                 CompletableFuture<List<StoredMessage>> read = queueMessages.read(
                         topicId, queueId, next.first, (int) Math.min(next.end - next.first, READ_MESSAGES), READ_BYTES);
                 if (!read.isDone()) {
-                    CompletableFuture<Void> unused = read.handleAsync(
-                            (messages, failure) -> {
-                                goOnWith(messages, failure);
-                                return null;
-                            },
-                            workers);
+                    CompletableFuture<?> unused = read.whenCompleteAsync(this::goOnWith, workers);
                     return;
                 }
-                CompletableFuture<Void> unused = read.handle((messages, failure) -> {
-                    take(messages, failure);
-                    return null;
-                });
+                CompletableFuture<?> unused = read.whenComplete(this::take);
             }
         }
 

@@ -164,10 +164,6 @@ final class Selection {
         return ahead;
     }
 
-    void dropped(int queueId, long offset) {
-        outside.dropped(queueId, offset);
-    }
-
     /**
      * Starts the filter's next scan, if one is needed.
      *

@@ -422,13 +422,8 @@ public final class Subscription implements HeldMessages.Chooser {
                     break;
                 }
                 groups.take(next.get(), offset);
-                give(
-                        queue,
-                        offset,
-                        1,
-                        known.map(delivery -> delivery.lease.attempt()).orElse(0) + 1,
-                        claim,
-                        handOut);
+                int attempts = known.map(delivery -> delivery.lease.attempt()).orElse(0);
+                give(queue, offset, 1, attempts + 1, claim, handOut);
             }
             if (handOut.messages() == before) {
                 aside.add(next.get());
@@ -538,12 +533,11 @@ public final class Subscription implements HeldMessages.Chooser {
     /** Acknowledges a range of unmatched messages, except for those that are still leased. */
     private void pass(LiveQueue queue, long from, long to) {
         long first = from;
-        for (Map.Entry<Long, Delivery> entry :
-                List.copyOf(queue.deliveries.subMap(from, true, to, false).entrySet())) {
-            long offset = entry.getKey();
+        for (Delivery delivery : List.copyOf(queue.deliveries.subMap(from, to).values())) {
+            long offset = delivery.offset;
             if (queue.due.containsKey(offset)) {
-                held.forget(entry.getValue());
-                selection.dropped(queue.ref.queueId(), offset);
+                held.forget(delivery);
+                outside.dropped(queue.ref.queueId(), offset);
             } else {
                 passRun(queue, first, offset);
                 first = offset + 1;

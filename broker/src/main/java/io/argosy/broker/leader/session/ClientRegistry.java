@@ -109,14 +109,10 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     private long reportedNanos;
 
     /**
+     * @param self the ID of this replica; 0 if operators do not need to know where clients are connected
      * @param nanoClock a monotonic clock
      * @param memory the account for the clients' topic lists
      */
-    public ClientRegistry(LongSupplier nanoClock, WorkingMemory.Account memory) {
-        this(0, nanoClock, memory);
-    }
-
-    /** @param self the ID of this replica; 0 if operators do not need to know where clients are connected */
     public ClientRegistry(int self, LongSupplier nanoClock, WorkingMemory.Account memory) {
         this.self = self;
         this.nanoClock = nanoClock;
@@ -278,10 +274,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     }
 
     private Client touched(String clientId) {
-        Client client = clients.get(clientId);
-        if (client == null) {
-            client = add(clientId);
-        }
+        Client client = getOrAdd(clientId);
         touch(client);
         return client;
     }
@@ -432,10 +425,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     @Override
     public boolean alive(String clientId) {
         Client client = clients.get(clientId);
-        if (client == null ? nanoClock.getAsLong() - graceEndNanos < 0 : lives(client)) {
-            return true;
-        }
-        return hasGotAUser(clientId);
+        return (client == null ? nanoClock.getAsLong() - graceEndNanos < 0 : lives(client)) || hasGotAUser(clientId);
     }
 
     private boolean lives(Client client) {
@@ -448,8 +438,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
      */
     private boolean hasGotAUser(String clientId) {
         String key = withUser.get(clientId);
-        Client client = key == null ? null : clients.get(key);
-        return client != null && lives(client);
+        return key != null && isActive(key);
     }
 
     @Override
@@ -794,6 +783,11 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
                 .setMoreWrittenTopics(written.more());
     }
 
+    private Client getOrAdd(String clientId) {
+        Client client = clients.get(clientId);
+        return client == null ? add(clientId) : client;
+    }
+
     private Client add(String clientId) {
         Client fresh = new Client();
         fresh.seenNanos = nanoClock.getAsLong();
@@ -814,10 +808,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     }
 
     private void leave(String clientId) {
-        Client client = clients.get(clientId);
-        if (client == null) {
-            client = add(clientId);
-        }
+        Client client = getOrAdd(clientId);
         if (!client.gone) {
             client.gone = true;
             left(clientId, client, client.goneFromHere ? SeenClient.End.SILENCE : SeenClient.End.GOODBYE);

@@ -12,8 +12,6 @@ public final class GroupReading {
 
     private boolean untold;
 
-    GroupReading() {}
-
     void add(TopicList list) {
         lists.add(list);
         // A pull consumer may assign its own queues without subscribing.

@@ -91,13 +91,7 @@ final class Assignment {
 
     private static BitSet lowest(BitSet from, BitSet allowed, int countMax) {
         BitSet result = new BitSet();
-        int left = countMax;
-        for (int queue = from.nextSetBit(0); queue >= 0 && left > 0; queue = from.nextSetBit(queue + 1)) {
-            if (allowed.get(queue)) {
-                result.set(queue);
-                left--;
-            }
-        }
+        from.stream().filter(allowed::get).limit(countMax).forEach(result::set);
         return result;
     }
 }

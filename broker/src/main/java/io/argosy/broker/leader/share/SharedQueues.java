@@ -15,7 +15,6 @@ import io.argosy.broker.state.topic.Topics;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +23,7 @@ import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Coordinates queue assignment on the leader, with one {@link Sharing} per consumer group and topic. The state is in
@@ -150,12 +150,12 @@ public final class SharedQueues implements QueueAssignments {
         int queueCount = topic.map(TopicView::queueCount).orElse(0);
         BitSet held = new BitSet();
         asked.held().stream().filter(queue -> queue >= 0 && queue < queueCount).forEach(held::set);
-        Answer answer = new Answer(completion);
+
         sharing.ask(
                 new Sharing.Question(
                         asked.member(), user, asked.sequence(), asked.strategy(), held, wait(context, asked)),
-                answer);
-        completion.onCancel(() -> soon(() -> sharing.forget(answer)));
+                completion);
+        completion.onCancel(() -> soon(() -> sharing.forget(completion)));
     }
 
     private Optional<String> full(Key key, String user, int readers) {
@@ -214,8 +214,8 @@ public final class SharedQueues implements QueueAssignments {
         leading = view.self();
         term = view.term();
         if (leading) {
-            Set<Integer> topicIds = new HashSet<>();
-            topics.all().forEach(topic -> topicIds.add(topic.topicId()));
+            Set<Integer> topicIds =
+                    topics.all().stream().map(TopicView::topicId).collect(Collectors.toSet());
             Predicate<String> wasThere =
                     groups.hasAllSharers.getAsBoolean() ? Set.copyOf(groups.names.get())::contains : any -> true;
             sharedBefore = (group, topic) -> topicIds.contains(topic.topicId()) && wasThere.test(group);
@@ -229,19 +229,6 @@ public final class SharedQueues implements QueueAssignments {
         if (leading && term == since) {
             sharedBefore = (group, topic) -> false;
             sharings.values().forEach(Sharing::settle);
-        }
-    }
-
-    private record Answer(Completion<BitSet> completion) implements Sharing.Answer {
-
-        @Override
-        public void read(BitSet queues) {
-            completion.complete(queues);
-        }
-
-        @Override
-        public void notLeader() {
-            completion.notLeader();
         }
     }
 }

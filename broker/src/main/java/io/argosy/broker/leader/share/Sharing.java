@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.share;
 
+import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.QueueAssignments.Strategy;
 import io.argosy.broker.leader.core.Timers;
 import java.time.Duration;
@@ -28,14 +29,6 @@ final class Sharing {
     /** The session timeout of a member, measured from the end of its last request's waiting time. */
     static final Duration SILENCE = Duration.ofSeconds(8);
 
-    /** Receives the single response to a member's request. */
-    interface Answer {
-
-        void read(BitSet queues);
-
-        void notLeader();
-    }
-
     /**
      * A member's request for its assignment.
      *
@@ -57,7 +50,7 @@ final class Sharing {
          */
         private BitSet reads = new BitSet();
 
-        private Optional<Answer> waiting = Optional.empty();
+        private Optional<Completion<BitSet>> waiting = Optional.empty();
         private Timers.Handle patience = () -> {};
         private Timers.Handle death = () -> {};
 
@@ -93,22 +86,20 @@ final class Sharing {
 
     /** Returns the number of members that belong to the user. */
     int sizeOf(String user) {
-        int size = 0;
-        for (Member member : members.values()) {
-            size += member.user.equals(user) ? 1 : 0;
-        }
-        return size;
+        return (int) members.values().stream()
+                .filter(member -> member.user.equals(user))
+                .count();
     }
 
     boolean has(String member) {
         return members.containsKey(member);
     }
 
-    void ask(Question question, Answer answer) {
+    void ask(Question question, Completion<BitSet> answer) {
         boolean joins = !members.containsKey(question.member);
         Member member = members.computeIfAbsent(question.member, name -> new Member());
         if (question.sequence < member.sequence) {
-            answer.read(question.held);
+            answer.complete(question.held);
             return;
         }
         give(member, member.said);
@@ -153,7 +144,7 @@ final class Sharing {
     }
 
     /** Drops a canceled request, so that no queue is granted in a response that the member would never get. */
-    void forget(Answer answer) {
+    void forget(Completion<BitSet> answer) {
         members.values().stream()
                 .filter(member -> member.waiting.filter(answer::equals).isPresent())
                 .forEach(member -> {
@@ -181,7 +172,7 @@ final class Sharing {
     void end() {
         for (Member member : members.values()) {
             member.stopTimers();
-            member.waiting.ifPresent(Answer::notLeader);
+            member.waiting.ifPresent(Completion::notLeader);
             member.waiting = Optional.empty();
         }
         members.clear();
@@ -234,11 +225,11 @@ final class Sharing {
 
     private static void give(Member member, BitSet queues) {
         member.patience.cancel();
-        Optional<Answer> waiting = member.waiting;
+        Optional<Completion<BitSet>> waiting = member.waiting;
         member.waiting = Optional.empty();
         waiting.ifPresent(answer -> {
             member.reads.or(queues);
-            answer.read(queues);
+            answer.complete(queues);
         });
     }
 }

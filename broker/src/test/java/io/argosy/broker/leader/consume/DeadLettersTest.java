@@ -34,6 +34,9 @@ import org.junit.jupiter.api.Test;
 /** What becomes of messages that always fail. */
 class DeadLettersTest extends ConsumersOfAGroup {
 
+    private static final DeadLetterCalls.RedriveOptions TO_ALL_GROUPS =
+            new DeadLetterCalls.RedriveOptions(false, DeadLetterCalls.Refusing.NONE);
+
     @Test
     void refusedAsOftenAsItMayBeAMessageBecomesADeadLetterAndSaysWhy() {
         attempts(2, 1);
@@ -467,7 +470,7 @@ class DeadLettersTest extends ConsumersOfAGroup {
         letters.sort(java.util.Comparator.comparing(DeadLetterCalls.Letter::originOffset));
         List<DeadLetterCalls.Redriven> answers = new ArrayList<>();
 
-        consuming.redrive("g", letters, answers::add);
+        consuming.redrive("g", letters, TO_ALL_GROUPS, answers::add);
         loop.settle();
 
         assertThat(answers).containsExactly(new DeadLetterCalls.Redriven(true, 20, ""));
@@ -519,7 +522,7 @@ class DeadLettersTest extends ConsumersOfAGroup {
         leader.commit(new DeleteTopic(1, "orders"));
         List<DeadLetterCalls.Redriven> answers = new ArrayList<>();
 
-        consuming.redrive("g", letters, answers::add);
+        consuming.redrive("g", letters, TO_ALL_GROUPS, answers::add);
         loop.settle();
 
         assertThat(answers).singleElement().satisfies(answer -> {
@@ -605,7 +608,7 @@ class DeadLettersTest extends ConsumersOfAGroup {
 
     private List<DeadLetterCalls.Redriven> redrive(Filter filter, int max) {
         List<DeadLetterCalls.Redriven> answers = new ArrayList<>();
-        consuming.redrive("g", filter, max, answers::add);
+        consuming.redrive("g", filter, max, TO_ALL_GROUPS, answers::add);
         loop.settle();
         pass(3);
         return answers;

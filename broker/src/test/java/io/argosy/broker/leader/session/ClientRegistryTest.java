@@ -30,7 +30,7 @@ class ClientRegistryTest {
 
     private final AtomicLong nanos = new AtomicLong();
     private final WorkingMemory.Account memory = new WorkingMemory(MEMORY_BYTES).of(Use.SUBSCRIPTIONS);
-    private final ClientRegistry clients = new ClientRegistry(nanos::get, memory);
+    private final ClientRegistry clients = new ClientRegistry(0, nanos::get, memory);
     private final List<String> gone = new ArrayList<>();
     private final Object first = new Object();
     private final Object second = new Object();
@@ -117,7 +117,7 @@ class ClientRegistryTest {
 
     @Test
     void theLeaderHearsOfWhichUserAClientIs() {
-        ClientRegistry elsewhere = new ClientRegistry(nanos::get, memory);
+        ClientRegistry elsewhere = new ClientRegistry(0, nanos::get, memory);
         elsewhere.touch(OF_SHOP);
         elsewhere.touch(OF_NEIGHBOUR);
         clients.merge(elsewhere.report(true));
@@ -258,7 +258,7 @@ class ClientRegistryTest {
 
         Leader(int memoryBytes) {
             memory = new WorkingMemory(memoryBytes).of(Use.SUBSCRIPTIONS);
-            heard = new ClientRegistry(nanos::get, memory);
+            heard = new ClientRegistry(0, nanos::get, memory);
             heard.beganToLead();
         }
 
@@ -394,7 +394,7 @@ class ClientRegistryTest {
     /** A leader reads a report on the threads that carry heartbeats. */
     @Test
     void listsThatMakeAReportLongFollowWithTheNextOnes() {
-        ClientRegistry many = new ClientRegistry(nanos::get, new WorkingMemory(1 << 30).of(Use.SUBSCRIPTIONS));
+        ClientRegistry many = new ClientRegistry(0, nanos::get, new WorkingMemory(1 << 30).of(Use.SUBSCRIPTIONS));
         for (int client = 0; client < 100; client++) {
             String clientId = "c" + client;
             many.seen(clientId, ClientKind.PUSH_CONSUMER, "g" + client);

@@ -2,6 +2,8 @@ package io.argosy.broker.leader.share;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.QueueAssignments.Strategy;
 import io.argosy.broker.leader.core.ManualTimers;
 import java.time.Duration;
@@ -47,9 +49,9 @@ final class SharingTest {
             long asked = ++sequence;
             long sentNanos = timers.nanoTime();
             BitSet held = (BitSet) reads.clone();
-            Sharing.Answer answer = new Sharing.Answer() {
+            Response answer = new Response() {
                 @Override
-                public void read(BitSet mine) {
+                public void complete(BitSet mine) {
                     BitSet copy = (BitSet) mine.clone();
                     later(20, () -> answered(asked, sentNanos, copy));
                 }
@@ -233,12 +235,28 @@ final class SharingTest {
         assertThat(answers).hasSize(2);
     }
 
+    /** A response to a member, which is never rejected or canceled. */
+    private interface Response extends Completion<BitSet> {
+        @Override
+        default void reject(BrokerError error) {
+            throw new AssertionError(error);
+        }
+
+        @Override
+        default boolean cancelled() {
+            return false;
+        }
+
+        @Override
+        default void onCancel(Runnable action) {}
+    }
+
     private void ask(String member, long sequence, BitSet held, Consumer<BitSet> answers) {
         leader.ask(
                 new Sharing.Question(member, "", sequence, Strategy.STICKY, held, Duration.ofSeconds(2)),
-                new Sharing.Answer() {
+                new Response() {
                     @Override
-                    public void read(BitSet queues) {
+                    public void complete(BitSet queues) {
                         answers.accept(queues);
                     }
 

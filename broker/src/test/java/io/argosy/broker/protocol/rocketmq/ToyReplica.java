@@ -65,7 +65,7 @@ final class ToyReplica {
     final int id;
     final ToyLeadership leadership = new ToyLeadership();
     final ClientRegistry clients =
-            new ClientRegistry(System::nanoTime, new WorkingMemory(16 << 20).of(WorkingMemory.Use.SUBSCRIPTIONS));
+            new ClientRegistry(0, System::nanoTime, new WorkingMemory(16 << 20).of(WorkingMemory.Use.SUBSCRIPTIONS));
     final ClientLimits clientLimits = ClientLimits.of(64 << 20, 16 << 20, 1000);
     final ClientRights rights = new ClientRights(SECRET, InstantSource.system());
     final ClientPlaneServer plane;

@@ -2,6 +2,8 @@ package io.argosy.broker.simulation.leading;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.leader.consume.Consuming.Move;
+import io.argosy.broker.leader.deadletter.DeadLetterCalls.RedriveOptions;
+import io.argosy.broker.leader.deadletter.DeadLetterCalls.Refusing;
 import io.argosy.broker.simulation.judge.Broken;
 import io.argosy.broker.simulation.judge.Judge;
 import io.argosy.broker.simulation.judge.Sent;
@@ -587,7 +589,9 @@ final class World {
 
     void redrive(String groupName) {
         judge().sendsBack(groupName);
-        leader().ifPresent(life -> life.leading().consuming().redrive(groupName, Filter.ALL, 100, outcome -> {}));
+        leader().ifPresent(life -> life.leading()
+                .consuming()
+                .redrive(groupName, Filter.ALL, 100, new RedriveOptions(false, Refusing.NONE), outcome -> {}));
     }
 
     void pauseGroup(String groupName, long millis) {
