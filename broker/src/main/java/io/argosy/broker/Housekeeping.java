@@ -2,6 +2,7 @@ package io.argosy.broker;
 
 import io.argosy.broker.leader.retention.Retention;
 import io.argosy.broker.state.store.BrokerStateMachine;
+import io.argosy.wire.grpc.DaemonThreads;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -57,11 +58,7 @@ final class Housekeeping implements AutoCloseable {
         this.onFatal = onFatal;
         this.flushedNanos = nanoClock.getAsLong();
         this.retentionNanos = flushedNanos;
-        this.thread = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread keeper = new Thread(task, "housekeeping");
-            keeper.setDaemon(true);
-            return keeper;
-        });
+        this.thread = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("housekeeping"));
         thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 

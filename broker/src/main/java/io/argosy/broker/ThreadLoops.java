@@ -4,10 +4,10 @@ import io.argosy.broker.leader.Loops;
 import io.argosy.broker.leader.leases.ConsumeThread;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.timer.Timer;
+import io.argosy.wire.grpc.DaemonThreads;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -34,12 +34,7 @@ final class ThreadLoops implements Loops, AutoCloseable {
         this.suffix = suffix;
         this.nanoClock = nanoClock;
         this.onFatal = onFatal;
-        AtomicInteger number = new AtomicInteger();
-        this.workers = Executors.newFixedThreadPool(WORKERS, task -> {
-            Thread thread = new Thread(task, "consume-worker-" + suffix + "-" + number.incrementAndGet());
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.workers = Executors.newFixedThreadPool(WORKERS, DaemonThreads.numbered("consume-worker-" + suffix));
     }
 
     @Override

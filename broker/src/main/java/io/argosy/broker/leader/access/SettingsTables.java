@@ -5,6 +5,7 @@ import io.argosy.broker.state.command.ReplaceSettings;
 import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.proto.v1.SettingsStamp;
 import io.argosy.proto.v1.SettingsTable;
+import io.argosy.wire.route.ClusterView;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
@@ -48,12 +49,8 @@ public final class SettingsTables {
     }
 
     public static SettingsStamp told(SettingsVersion version) {
-        ByteBuffer cluster = ByteBuffer.allocate(CLUSTER_BYTES)
-                .putLong(version.cluster().getMostSignificantBits())
-                .putLong(version.cluster().getLeastSignificantBits())
-                .flip();
         return SettingsStamp.newBuilder()
-                .setClusterId(ByteString.copyFrom(cluster))
+                .setClusterId(ClusterView.bytes(version.cluster()))
                 .setEra(version.era())
                 .setHome(version.home())
                 .setVersion(version.version())

@@ -1,6 +1,5 @@
 package io.argosy.broker.protocol.admin;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.argosy.broker.leader.core.Proposals.Outcome;
 import io.argosy.broker.state.command.OldRetention;
@@ -11,11 +10,10 @@ import io.argosy.proto.v1.MemberInfo;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.raft.Member;
 import io.argosy.raft.Membership;
+import io.argosy.wire.route.ClusterView;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.stub.StreamObserver;
-import java.nio.ByteBuffer;
-import java.util.UUID;
 import java.util.concurrent.CompletionException;
 
 /** Builds the statuses and other common parts of admin responses. */
@@ -96,7 +94,7 @@ final class AdminAnswers {
     static MemberInfo info(Member member, Membership membership) {
         return MemberInfo.newBuilder()
                 .setReplicaId(member.id().value())
-                .setStoreUuid(bytes(member.storeUuid()))
+                .setStoreUuid(ClusterView.bytes(member.storeUuid()))
                 .setVoter(membership.voter(member.id()).isPresent())
                 .setPriority(member.priority())
                 .setPeerAddress(member.peerAddress())
@@ -117,12 +115,6 @@ final class AdminAnswers {
                 .setOldRetentionMillis(old.retention().toMillis())
                 .setOldRetentionUntilMillis(old.untilMillis())
                 .build();
-    }
-
-    static ByteString bytes(UUID uuid) {
-        ByteBuffer bytes = ByteBuffer.allocate(2 * Long.BYTES);
-        bytes.putLong(uuid.getMostSignificantBits()).putLong(uuid.getLeastSignificantBits());
-        return ByteString.copyFrom(bytes.flip());
     }
 
     /** Returns the page size for a requested limit, applying the default and the maximum. */

@@ -19,6 +19,7 @@ import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.ScrubStatus;
 import io.argosy.server.process.ServerVersion;
+import io.argosy.wire.route.ClusterView;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -50,7 +51,7 @@ final class ReplicaCommands {
                 log.info("group created name={} uuid={}", parts.groupName(), uuid);
                 call.answer(BootstrapResponse.newBuilder()
                         .setStatus(AdminAnswers.OK)
-                        .setGroupUuid(AdminAnswers.bytes(uuid))
+                        .setGroupUuid(ClusterView.bytes(uuid))
                         .build());
             } else {
                 call.end(bootstrapFailure(AdminAnswers.cause(failure)));
@@ -72,7 +73,7 @@ final class ReplicaCommands {
                 .setStatus(AdminAnswers.OK)
                 .setGroupName(parts.groupName())
                 .setReplicaId(status.self().value())
-                .setStoreUuid(AdminAnswers.bytes(status.storeUuid()))
+                .setStoreUuid(ClusterView.bytes(status.storeUuid()))
                 .setRole(role(status))
                 .setTerm(status.term())
                 .setLeaderId(status.leader().map(ReplicaId::value).orElse(0))
@@ -85,7 +86,7 @@ final class ReplicaCommands {
                 .setDiskState(status.failure().orElse(status.diskFull() ? "FULL" : status.diskSlow() ? "SLOW" : "OK"))
                 .setUptimeMillis(clock.millis() - startedMillis)
                 .setVersion(ServerVersion.current());
-        status.groupUuid().map(AdminAnswers::bytes).ifPresent(response::setGroupUuid);
+        status.groupUuid().map(ClusterView::bytes).ifPresent(response::setGroupUuid);
         status.peers()
                 .forEach(peer -> response.addPeers(PeerProgress.newBuilder()
                         .setReplicaId(peer.id().value())

@@ -15,6 +15,7 @@ import io.argosy.proto.v1.TopicRoute;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.DaemonThreads;
 import io.argosy.wire.grpc.OneAnswer;
 import io.argosy.wire.route.RouteEncoder;
 import io.argosy.wire.route.RouteSource.Group;
@@ -101,13 +102,7 @@ public final class OtherGroups implements OtherPlaces, AutoCloseable {
         this.prover = prover;
         this.interval = interval;
         this.thread = new ScheduledThreadPoolExecutor(
-                1,
-                task -> {
-                    Thread routes = new Thread(task, "other-groups-" + self);
-                    routes.setDaemon(true);
-                    return routes;
-                },
-                new ThreadPoolExecutor.DiscardPolicy());
+                1, DaemonThreads.named("other-groups-" + self), new ThreadPoolExecutor.DiscardPolicy());
     }
 
     public void start() {

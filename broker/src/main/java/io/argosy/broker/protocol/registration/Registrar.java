@@ -11,6 +11,7 @@ import io.argosy.proto.v1.ReplicaAddress;
 import io.argosy.proto.v1.SeparateNamespaces;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.DaemonThreads;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -78,13 +79,7 @@ public final class Registrar implements AutoCloseable {
         this.retries = retries;
         this.standing = standing;
         this.thread = new ScheduledThreadPoolExecutor(
-                1,
-                task -> {
-                    Thread registrar = new Thread(task, "registrar-" + config.self());
-                    registrar.setDaemon(true);
-                    return registrar;
-                },
-                new ThreadPoolExecutor.DiscardPolicy());
+                1, DaemonThreads.named("registrar-" + config.self()), new ThreadPoolExecutor.DiscardPolicy());
         this.links = config.nameServers().stream()
                 .map(address ->
                         new NameServerLink(address, prover, thread, () -> fullState(address), () -> accepted(address)))

@@ -1,8 +1,7 @@
 package io.argosy.broker.protocol.registration;
 
-import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.GroupFence;
-import java.nio.ByteBuffer;
+import io.argosy.wire.route.ClusterView;
 import java.util.UUID;
 
 /**
@@ -16,16 +15,10 @@ public record Standing(String groupName, UUID groupUuid, long recoveryEpoch, lon
     GroupFence fence(int self) {
         return GroupFence.newBuilder()
                 .setGroupName(groupName)
-                .setGroupUuid(bytes(groupUuid))
+                .setGroupUuid(ClusterView.bytes(groupUuid))
                 .setRecoveryEpoch(recoveryEpoch)
                 .setTerm(term)
                 .setLeaderId(leading ? self : 0)
                 .build();
-    }
-
-    private static ByteString bytes(UUID uuid) {
-        ByteBuffer bytes = ByteBuffer.allocate(16);
-        bytes.putLong(uuid.getMostSignificantBits()).putLong(uuid.getLeastSignificantBits());
-        return ByteString.copyFrom(bytes.flip());
     }
 }
