@@ -48,7 +48,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The command line {@code argosy}. */
+/** The entry point of the {@code argosy} command-line tool. Builds the command tree, runs one command and exits. */
 @Command(
         name = "argosy",
         description = {
@@ -126,12 +126,15 @@ public final class ArgosyMain extends MainOptions implements Runnable {
         return commandLineFor(new String[0]);
     }
 
-    /** The same, with only the command that the words call: all of them take longer than a short command. */
+    /**
+     * Returns a command line with only the command that the arguments select. Building all commands would take longer
+     * than running a short one.
+     */
     public static CommandLine commandLineFor(String[] words) {
         return commandLineFor(words, Surroundings.embedded());
     }
 
-    /** The same, with this environment and these profiles. */
+    /** Like {@link #commandLineFor(String[])}, but with the given environment variables and profiles. */
     public static CommandLine commandLineFor(String[] words, Surroundings surroundings) {
         CommandLine line = new CommandLine(new ArgosyMain(surroundings));
         List<String> rest = GlobalOptions.skip(List.of(words));
@@ -159,7 +162,10 @@ public final class ArgosyMain extends MainOptions implements Runnable {
                 .footer("argosy help topic");
     }
 
-    /** Of a command that only has subcommands, just the one that the second word names; else all of the command. */
+    /**
+     * Builds only the subcommand that the arguments select if the type is a {@link CommandGroup}, and otherwise the
+     * whole command.
+     */
     private static CommandLine calledPart(Class<?> type, List<String> words) {
         if (!CommandGroup.class.isAssignableFrom(type)) {
             return new CommandLine(type);
@@ -190,8 +196,8 @@ public final class ArgosyMain extends MainOptions implements Runnable {
             System.setProperty("logback.configurationFile", "io/argosy/cli/logback.xml");
         }
         if (System.getenv("ARGOSY_LOG_LEVEL") == null) {
-            // gRPC logs through the JDK, with a stack trace for each name that cannot be looked up; we say it in a
-            // line.
+            // gRPC logs a stack trace through java.util.logging for each unresolvable host. The CLI reports that error
+            // in one line.
             LogManager.getLogManager().reset();
         }
         System.exit(run(args));
@@ -220,8 +226,8 @@ public final class ArgosyMain extends MainOptions implements Runnable {
     }
 
     /**
-     * {@code help a b} means the help of b, and help for a command that does not exist is none: a script that looks
-     * whether there is one must see that.
+     * Rewrites {@code help a b} to {@code a b --help}. Drops the arguments after an unknown command, so that
+     * {@code --help} fails too: scripts use it to test whether a command exists.
      */
     static String[] withoutFalseHelp(String[] words) {
         if (words.length > 2 && words[0].equals("help")) {
@@ -235,7 +241,7 @@ public final class ArgosyMain extends MainOptions implements Runnable {
         return unknown ? new String[] {words[0]} : words;
     }
 
-    /** Of the user's shell, where it is not UTF-8; the launcher starts the JVM in UTF-8 all the same. */
+    /** Returns the charset of the user's shell if it is not UTF-8. The launcher always starts the JVM in UTF-8. */
     private static Optional<Charset> localeCharset() {
         String name = System.getProperty("argosy.locale.charset", "");
         return !name.isEmpty() && Charset.isSupported(name) ? Optional.of(Charset.forName(name)) : Optional.empty();

@@ -15,9 +15,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The words of the command line as they were typed. A JVM reads them in the encoding of the locale, and where that does
- * not know a byte, it puts a replacement character in its place: such text must not be sent as if it were what the user
- * wrote.
+ * Recovers the command-line arguments as the user typed them. The JVM replaces bytes that it cannot decode with U+FFFD,
+ * and such text must not be sent as if it were the user's input.
  */
 final class CommandWords {
 
@@ -27,9 +26,11 @@ final class CommandWords {
     private CommandWords() {}
 
     /**
-     * @param args as the JVM read them
-     * @param locale the encoding of the user's locale, if it is another than UTF-8
-     * @throws CommandFailure if a word is neither UTF-8 nor text of the locale
+     * Returns the arguments, decoded again from the raw bytes if the JVM could not decode them.
+     *
+     * @param args the arguments as the JVM decoded them
+     * @param locale the charset of the user's locale, if it is not UTF-8
+     * @throws CommandFailure if an argument is valid neither in UTF-8 nor in the locale's charset
      */
     static String[] of(String[] args, Optional<Charset> locale) {
         boolean whole = true;
@@ -46,7 +47,11 @@ final class CommandWords {
         }
     }
 
-    /** @param commandLine of the whole process: a zero byte ends each word, and ours are the last ones */
+    /**
+     * Decodes the arguments from the raw command line.
+     *
+     * @param commandLine the NUL-terminated arguments of the whole process; the program's arguments come last
+     */
     static String[] read(byte[] commandLine, String[] args, Optional<Charset> locale) {
         List<byte[]> words = new ArrayList<>();
         ByteArrayOutputStream word = new ByteArrayOutputStream();

@@ -16,8 +16,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code argosy generate-completion}. The script completes commands, options and fixed values by itself. For topic,
- * consumer group and profile names, it runs this command with {@code --names}.
+ * {@code argosy generate-completion}: prints the shell completion script. The script completes commands, options and
+ * fixed values by itself. For topic, consumer group and profile names, it runs this command with {@code --names}.
  */
 @Command(
         name = "generate-completion",
@@ -30,10 +30,16 @@ import picocli.CommandLine.Spec;
         footer = "argosy generate-completion")
 final class CompletionCommand implements Runnable {
 
-    /** Stands for the word at the cursor while the other words are parsed. No shell can pass this word. */
+    /**
+     * The placeholder for the argument at the cursor while the other arguments are parsed. No shell can pass this
+     * value.
+     */
     private static final String CURSOR = "\0";
 
-    /** Splits COMP_LINE, because COMP_WORDS is also split at the colon of HOST:PORT. */
+    /**
+     * The shell function that completes names. It splits COMP_LINE, because COMP_WORDS is also split at the colon of
+     * HOST:PORT.
+     */
     private static final String NAMES_SCRIPT = """
 
             # Adds the names of topics, consumer groups and profiles.
@@ -90,7 +96,7 @@ final class CompletionCommand implements Runnable {
     private List<String> candidates() {
         String[] typed = Stream.concat(words.stream(), Stream.of(CURSOR)).toArray(String[]::new);
         CommandLine root = ArgosyMain.commandLineFor(typed, MainOptions.surroundingsOf(spec));
-        // The command line is still incomplete.
+        // Tolerate parse errors, because the user is still typing the command line.
         withSubcommands(root)
                 .forEach(command -> command.getCommandSpec().parser().collectErrors(true));
         for (CommandLine command : root.parseArgs(typed).asCommandLineList()) {

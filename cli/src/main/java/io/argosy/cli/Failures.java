@@ -17,7 +17,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Turns what went wrong into one line on the error stream and an exit code. */
+/** Converts exceptions and usage errors into a message on standard error and an exit code. */
 final class Failures implements IExecutionExceptionHandler, IParameterExceptionHandler {
 
     private static final Pattern JSON_WANTED = Pattern.compile("(-o=?|--output=)(?i:jsonl?)");
@@ -66,7 +66,7 @@ final class Failures implements IExecutionExceptionHandler, IParameterExceptionH
                 .replaceFirst("^Error: ", "");
     }
 
-    /** From the words themselves: a command line that cannot be parsed has no options yet. */
+    /** Returns whether JSON output was requested. Reads the raw arguments, because parsing may have failed. */
     private static boolean wantsJson(List<String> args) {
         for (int i = 0; i < args.size(); i++) {
             String arg = args.get(i);

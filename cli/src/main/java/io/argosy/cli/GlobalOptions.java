@@ -21,7 +21,10 @@ import picocli.CommandLine.Model.OptionSpec;
  */
 final class GlobalOptions implements IParameterPreprocessor {
 
-    /** A separate class, so that a command line without leading options does not pay for the reflection. */
+    /**
+     * Holds the option definitions lazily, so that a command line without leading options does not pay for the
+     * reflection.
+     */
     private static final class Declared {
         static final CommandSpec SPEC = CommandSpec.forAnnotatedObject(new OnCluster() {});
     }

@@ -23,10 +23,13 @@ enum NameKind {
     GROUP,
     PROFILE;
 
-    /** A hint is not worth a longer wait. */
+    /** The timeout for looking up names. It is short, because the names are only used for hints. */
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-    /** Empty unless the argument takes the name of an existing topic, consumer group or profile. */
+    /**
+     * Returns the kind of name that the argument takes, or empty unless it names an existing topic, consumer group or
+     * profile.
+     */
     static Optional<NameKind> of(ArgSpec arg) {
         if (arg instanceof OptionSpec option) {
             return switch (option.longestName()) {

@@ -4,12 +4,12 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
 
-/** The word that was meant by a mistyped one. */
+/** Finds the known word that is closest to a mistyped word, by edit distance. */
 final class SimilarWord {
 
     private SimilarWord() {}
 
-    /** Empty if none is similar: one in three letters may be wrong, missing, too many or exchanged with the next. */
+    /** Returns the closest known word, or empty if none is within one edit per three letters. */
     static Optional<String> to(String typed, Collection<String> known) {
         return known.stream()
                 .filter(word -> distance(typed, word) <= Math.max(1, Math.min(letters(typed), letters(word)) / 3))
@@ -21,7 +21,7 @@ final class SimilarWord {
         return (int) word.chars().filter(each -> each != '-').count();
     }
 
-    /** Of Damerau and Levenshtein, with each letter exchanged once. */
+    /** Returns the Damerau-Levenshtein distance (optimal string alignment variant). */
     private static int distance(String one, String other) {
         int[][] cost = new int[one.length() + 1][other.length() + 1];
         for (int i = 0; i <= one.length(); i++) {

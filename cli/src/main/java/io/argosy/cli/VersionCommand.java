@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Mixin;
 
-/** {@code argosy version}. */
+/** {@code argosy version}: prints the Argosy and Java versions. */
 @Command(
         name = "version",
         description = "Shows the Argosy version.",

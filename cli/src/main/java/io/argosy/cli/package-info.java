@@ -1,12 +1,14 @@
 /**
- * {@code argosy}, the one command. A folder has the commands of one subject; all stand on {@code connection},
- * {@code output} and {@code basics}. Everything is printed as a table for people or as JSON or YAML for programs, whose
- * shape has a version; progress and errors go to the error stream.
+ * The {@code argosy} command-line tool. Each subpackage holds the commands of one subject, and all build on
+ * {@code connection}, {@code output} and {@code basics}. Results are printed as text tables or as versioned JSON or
+ * YAML. Progress and errors go to standard error.
  *
- * <p>Exit codes: 0 done, 1 failed, 2 wrong usage, 3 not reachable, 4 refused by the cluster, 5 done in part.
+ * <p>Exit codes: 0 success, 1 failure, 2 invalid usage, 3 cluster unreachable, 4 rejected by the cluster, 5 partial
+ * success.
  *
- * <p>Knows the client library and the admin protocol; of brokers and name servers only how to start them, for {@code
- * argosy dev}, and how to read their files, for {@code argosy log dump}.
+ * <p>Commands reach a cluster through the client library and the admin protocol. They use server code only to start
+ * servers, as in {@code argosy dev}, to share validation rules, and to work on a replica's files, as in {@code argosy
+ * log dump}.
  */
 @NullMarked
 package io.argosy.cli;

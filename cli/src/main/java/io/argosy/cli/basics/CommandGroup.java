@@ -7,7 +7,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** A command that only has subcommands. */
+/** The base class of commands that only have subcommands. Fails with a usage error if no subcommand is given. */
 @Command(mixinStandardHelpOptions = true)
 public abstract class CommandGroup implements Runnable {
 

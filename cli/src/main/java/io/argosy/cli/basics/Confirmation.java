@@ -4,7 +4,7 @@ import io.argosy.admin.CommandFailure;
 import java.util.function.Supplier;
 import picocli.CommandLine.Option;
 
-/** {@code --yes}, for what cannot be undone. */
+/** The {@code --yes} option, which destructive commands require. */
 public final class Confirmation {
 
     @Option(
@@ -13,10 +13,11 @@ public final class Confirmation {
     private boolean given;
 
     /**
-     * Refuses the command if it was not confirmed.
+     * Fails with a usage error unless {@code --yes} was given.
      *
-     * @param cluster which one would be changed: a profile or a variable may say it, and not the command
-     * @param consequence what the command would do
+     * @param cluster the affected cluster, named in the error because a profile or environment variable may have
+     *     selected it
+     * @param consequence a description of what the command would do
      */
     public void require(String cluster, Supplier<String> consequence) {
         if (!given) {

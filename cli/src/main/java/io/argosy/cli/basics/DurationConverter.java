@@ -5,7 +5,7 @@ import java.time.Duration;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Durations as people write them. */
+/** Parses duration options such as {@code 500ms} or {@code 72h}. */
 public final class DurationConverter implements ITypeConverter<Duration> {
 
     @Override

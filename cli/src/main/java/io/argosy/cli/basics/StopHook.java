@@ -1,6 +1,6 @@
 package io.argosy.cli.basics;
 
-/** What to do when the process is told to end, by Ctrl-C or SIGTERM, while something is under way. */
+/** A removable JVM shutdown hook, which runs if Ctrl-C or SIGTERM interrupts an operation. */
 public final class StopHook {
 
     private final Thread hook;
@@ -10,16 +10,16 @@ public final class StopHook {
         try {
             Runtime.getRuntime().addShutdownHook(hook);
         } catch (IllegalStateException e) {
-            // The process ends already, before anything has begun.
+            // The JVM is already shutting down, and the operation has not started.
         }
     }
 
-    /** It came to its end by itself. */
+    /** Unregisters the hook after the operation has finished normally. */
     public void remove() {
         try {
             Runtime.getRuntime().removeShutdownHook(hook);
         } catch (IllegalStateException e) {
-            // It runs.
+            // The JVM is shutting down, so the hook is already running.
         }
     }
 }

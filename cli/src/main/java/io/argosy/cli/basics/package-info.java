@@ -1,6 +1,6 @@
 /**
- * What commands of all subjects use: exit codes and failures, times and durations as they are typed, a stop by
- * Ctrl-C.
+ * Building blocks for all commands: the base class of parent commands, {@code --yes}, duration parsing and a shutdown
+ * hook.
  */
 @NullMarked
 package io.argosy.cli.basics;

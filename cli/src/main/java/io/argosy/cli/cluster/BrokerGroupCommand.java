@@ -28,7 +28,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy broker-group}. */
+/** {@code argosy broker-group}: lists, drains and removes broker groups. */
 @Command(
         name = "broker-group",
         description = "Lists broker groups, and decommissions them without losing messages.",
@@ -69,7 +69,7 @@ public final class BrokerGroupCommand extends CommandGroup {
         }
     }
 
-    /** A command that changes the stage of one broker group. */
+    /** The base class of commands that change the lifecycle stage (serving, draining, removed) of one broker group. */
     abstract static class OfOne extends OnCluster implements Runnable {
         @Parameters(paramLabel = "BROKER_GROUP", description = "Name of the broker group")
         String name = "";
@@ -83,7 +83,9 @@ public final class BrokerGroupCommand extends CommandGroup {
 
         abstract void run(Group group, AdminClient admin);
 
-        /** Returns when routes tell it, so that the next command goes by it. */
+        /**
+         * Changes the stage and waits until the name servers' routes show it, so that the next command sees the change.
+         */
         final void change(Group group, boolean leaving, AdminClient admin) {
             ChangeStageRequest request = request(
                     leaving
@@ -183,7 +185,10 @@ public final class BrokerGroupCommand extends CommandGroup {
             },
             footer = "argosy broker-group remove g2 --yes")
     static final class Remove extends OfOne {
-        /** Consumers that still tell their progress write to its log now and then. */
+        /**
+         * The maximum number of removal attempts. A concurrent log write, such as an offset commit, makes an attempt
+         * fail.
+         */
         private static final int ATTEMPTS = 20;
 
         @Mixin

@@ -14,7 +14,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The cluster as a whole. */
+/** {@code argosy cluster}: shows cluster health, and manages access control and the cluster secret. */
 @Command(
         name = "cluster",
         description = "Shows cluster health, and manages access control and the cluster secret.",
@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
         footer = "argosy cluster status")
 public final class ClusterCommand extends CommandGroup {
 
-    /** {@code argosy cluster status}. */
+    /** {@code argosy cluster status}: shows the health of all broker groups and replicas. */
     @Command(
             name = "status",
             description = {

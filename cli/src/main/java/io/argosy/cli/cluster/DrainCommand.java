@@ -18,7 +18,10 @@ import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code argosy raft drain}. */
+/**
+ * {@code argosy raft drain}: prepares a replica for shutdown. Waits until the other replicas have caught up, then
+ * transfers leadership away from it.
+ */
 @Command(
         name = "drain",
         description = {
@@ -53,7 +56,7 @@ final class DrainCommand extends OnReplica {
         boolean led = awaitOthers(admin, group).getReplicaId() == id;
         drain(admin, group, true);
         try {
-            // Looked at again: an operator may have drained another one at the same moment.
+            // Check again: an operator may have drained another replica at the same time.
             if (awaitOthers(admin, group).getReplicaId() == id) {
                 GroupReplicas.transfer(admin, group, 0);
             }
@@ -76,7 +79,7 @@ final class DrainCommand extends OnReplica {
         common.tell("ReplicaDrained", Json.object().put("replicaId", id).put("drained", !undo), sentence);
     }
 
-    /** @return what the leader says */
+    /** Waits until the other replicas can form a healthy majority, and returns the leader's status. */
     private DescribeReplicaResponse awaitOthers(AdminClient admin, Group group) {
         ask(admin, group, AdminClient::describeReplica);
         long begunNanos = System.nanoTime();
@@ -105,9 +108,9 @@ final class DrainCommand extends OnReplica {
     }
 
     /**
-     * Why the group cannot do without the replica now.
+     * Returns why the replica cannot be stopped now, or empty if it can.
      *
-     * @throws CommandFailure if it never can
+     * @throws CommandFailure if the broker group has too few voters to tolerate a stopped replica
      */
     static Optional<String> obstacle(int id, List<DescribeReplicaResponse> answers) {
         if (leader(answers).isEmpty()) {

@@ -28,7 +28,7 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code argosy raft features}. */
+/** {@code argosy raft features}: shows, holds or raises the feature level of each broker group. */
 @Command(
         name = "features",
         description = {
@@ -82,7 +82,7 @@ final class FeaturesCommand extends OnEachGroup {
         return new Seen(admin.describe(group), admin.describeAll(group));
     }
 
-    /** On all that know what it means: one is enough to hold, and all must let go. */
+    /** Sets the hold on every reachable replica. One replica is enough to hold the level, but all must release it. */
     private static void hold(AdminClient admin, Group group, int level) {
         CommandFailure.usageIf(
                 level < Feature.LEVEL_FIRST, "--hold must be a feature level, " + Feature.LEVEL_FIRST + " or more");
@@ -98,7 +98,7 @@ final class FeaturesCommand extends OnEachGroup {
         }
     }
 
-    /** @return whether no replica holds up the rest */
+    /** Prints the feature levels, and returns true if no replica prevents the level from rising. */
     private boolean show(DescribeReplicaResponse seen, List<DescribeReplicaResponse> answers) {
         Map<Integer, DescribeReplicaResponse> byId = new TreeMap<>();
         answers.forEach(answer -> byId.put(answer.getReplicaId(), answer));
@@ -132,7 +132,11 @@ final class FeaturesCommand extends OnEachGroup {
         return replicas.stream().allMatch(replica -> replica.problem.isEmpty());
     }
 
-    /** @param level 0 if the replica does not answer */
+    /**
+     * The version and supported feature level of one replica.
+     *
+     * @param level 0 if the replica does not respond
+     */
     private record Known(int id, String version, int level, String problem) {
 
         static Known of(int id, Optional<DescribeReplicaResponse> answer, int newest) {

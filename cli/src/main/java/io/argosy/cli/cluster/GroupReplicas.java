@@ -25,15 +25,17 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
-/** The replicas of one broker group, and what is changed about them. Every change is one call to the leader. */
+/**
+ * Sends membership changes and leadership transfers to the leader of a broker group, and retries transient rejections.
+ */
 final class GroupReplicas {
 
     private static final Duration PAUSE = Duration.ofMillis(200);
     private static final long SAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * A new leader has not heard from the others yet, and the target of a transfer may be busy: these reasons mostly
-     * pass within moments.
+     * Rejection reasons that usually clear within moments: a new leader has not contacted its followers yet, or the
+     * target of a transfer is busy.
      */
     private static final List<String> SETTLING = List.of("QUORUM_AT_RISK", "UNREACHABLE", "NO_SUCCESSOR", "NO_ANSWER");
 
@@ -42,8 +44,8 @@ final class GroupReplicas {
     private static final List<String> PASSING =
             List.of("TERM_NOT_OPEN", "CHANGE_UNDER_WAY", "TRANSFER_UNDER_WAY", "NOT_HEARD_YET");
     /**
-     * Refusals that may hide that the group has no such replica: none at all, that very reason, and those that are
-     * given before the leader looks for the replica.
+     * Rejection reasons that leave open whether the replica exists: no reason, UNKNOWN_REPLICA itself, and the reasons
+     * that the leader checks before it looks up the replica.
      */
     private static final List<String> MAY_HIDE_UNKNOWN =
             List.of("", "UNKNOWN_REPLICA", "TERM_NOT_OPEN", "CHANGE_UNDER_WAY", "TRANSFER_UNDER_WAY");
@@ -60,7 +62,8 @@ final class GroupReplicas {
     private GroupReplicas() {}
 
     /**
-     * A new leader is not ready for changes at once, and an election takes a moment: as long as the command may try.
+     * Returns the default retry policy, which retries during elections and concurrent changes until the command's
+     * timeout.
      */
     private static Patience moments(AdminClient admin) {
         return new Patience(PASSING, admin.timeout(), System::nanoTime, said -> {});
@@ -78,7 +81,11 @@ final class GroupReplicas {
         new Insistence<>(change(request.build(), done), moments(admin)).run(admin, group);
     }
 
-    /** @param done how the request is refused if it was carried out before */
+    /**
+     * An admin request and the accessors for its response.
+     *
+     * @param done the rejection reason that means that the request has already been applied
+     */
     private record Request<T>(
             Function<AdminBlockingStub, T> call,
             Function<T, AdminStatus> status,
@@ -86,18 +93,20 @@ final class GroupReplicas {
             String done) {}
 
     /**
-     * @param passing reasons of refusals that pass by themselves
-     * @param progress told of them, each second that there is another one
+     * Which rejections to retry, and for how long.
+     *
+     * @param passing the transient rejection reasons
+     * @param progress receives the rejection message when it changes, at most once per second
      */
     private record Patience(List<String> passing, Duration atMost, LongSupplier nanoClock, Consumer<String> progress) {}
 
-    /** One request, until it is carried out, refused for good, or time is up. */
+    /** Retries one request until it succeeds, is rejected permanently or times out. */
     private static final class Insistence<T> {
         private final Request<T> request;
         private final Patience patience;
         private AdminCode code = AdminCode.ADMIN_CODE_OK;
         private String reason = "";
-        /** An attempt ended without an answer, so that the change may have been made. */
+        /** Whether an attempt ended with an unknown outcome, so that the change may have been applied. */
         private boolean maybeDone;
 
         Insistence(Request<T> request, Patience patience) {
@@ -105,9 +114,9 @@ final class GroupReplicas {
             this.patience = patience;
         }
 
-        /** Returns what a leader answered; empty if only what followed shows that it was carried out. */
+        /** Returns the leader's response, or empty if a retry showed that an earlier attempt had applied the change. */
         Optional<T> run(AdminClient admin, Group group) {
-            // With a wait of its own, such as for a replica to catch up, each attempt is a question.
+            // With a separate wait time, such as for a replica to catch up, each attempt gets the full request timeout.
             return patience.atMost.equals(admin.timeout())
                     ? admin.inOneTimeout(() -> repeat(admin, group))
                     : repeat(admin, group);
@@ -136,7 +145,7 @@ final class GroupReplicas {
                         }
                         throw e.isUnreachable() ? leaderless(admin, group).orElse(e) : e;
                     }
-                    // What may be refused for good in a moment is said then, and once.
+                    // Report only transient reasons as progress. Other reasons are reported once, as the final error.
                     if (patience.passing.contains(reason) && !lacks.equals(said) && now - saidNanos >= SAY_NANOS) {
                         patience.progress.accept(lacks);
                         said = lacks;
@@ -155,7 +164,7 @@ final class GroupReplicas {
                 maybeDone |= code == AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME;
                 return answer;
             } catch (StatusRuntimeException e) {
-                // It may have been on its way when the connection broke or time ran out.
+                // The request may have arrived before the connection broke or the deadline passed.
                 maybeDone = true;
                 throw e;
             }
@@ -168,7 +177,7 @@ final class GroupReplicas {
         }
     }
 
-    /** Why there is no leader, and what to do; empty if there is one, or if no replica answers. */
+    /** Returns an error that explains why there is no leader, or empty if there is a leader or no replica responds. */
     private static Optional<CommandFailure> leaderless(AdminClient admin, Group group) {
         List<DescribeReplicaResponse> answers = admin.describeAll(group);
         return Leaderless.knowsMost(answers)
@@ -178,7 +187,7 @@ final class GroupReplicas {
     }
 
     static void add(AdminClient admin, Group group, int id, NewReplica replica) {
-        // The leader checks which replica answers at the peer address, but not at the other two.
+        // The leader verifies the replica ID at the peer address, but not at the client and admin addresses.
         replica.givenAdmin().ifPresent(address -> checkAdmin(admin, id, address));
         ChangeMembershipRequest request = ChangeMembershipRequest.newBuilder()
                 .setAddLearner(AddLearner.newBuilder()
@@ -222,7 +231,7 @@ final class GroupReplicas {
     }
 
     private static Optional<Integer> replicaWithAdminPort(AdminClient admin, String address) {
-        // If the address is no admin port, the leader's error stands.
+        // If the address is not an admin port, the caller reports the leader's original error.
         return CommandFailure.unless(any -> true, () -> replicaAt(admin, address));
     }
 
@@ -231,8 +240,8 @@ final class GroupReplicas {
     }
 
     /**
-     * Removes a replica. One that leads hands leadership over first, so that sends go on without a gap; but nothing is
-     * handed over for a removal that the leader would refuse.
+     * Removes a replica. If the replica is the leader, leadership is transferred first so that sends continue. A dry
+     * run comes before that, so that a rejected removal causes no transfer.
      */
     static void remove(AdminClient admin, Group group, int id) {
         boolean leads = new Insistence<>(change(judgeRemoval(id), ""), moments(admin))
@@ -246,7 +255,8 @@ final class GroupReplicas {
     }
 
     /**
-     * Fails if the leader knows no such replica; what else forbids its removal now may be gone once another one votes.
+     * Fails if the replica is not a member. Ignores other obstacles to its removal, which may clear once its
+     * replacement is a voter.
      */
     static void checkMember(AdminClient admin, Group group, int id) {
         ChangeMembershipRequest request = judgeRemoval(id);
@@ -267,7 +277,7 @@ final class GroupReplicas {
     }
 
     static void prioritise(AdminClient admin, Group group, int id, int priority) {
-        // Repeating it changes nothing.
+        // The request is idempotent.
         insist(
                 admin,
                 group,
@@ -277,7 +287,7 @@ final class GroupReplicas {
     }
 
     static void flush(AdminClient admin, Group group, FlushMode mode) {
-        // Repeating it changes nothing.
+        // The request is idempotent.
         insist(admin, group, ChangeMembershipRequest.newBuilder().setFlush(mode), "");
     }
 
@@ -293,8 +303,7 @@ final class GroupReplicas {
         try {
             insistence.run(admin, group);
         } catch (CommandFailure e) {
-            // What was asked for is already so: a script that repeats the command until it succeeds must come to an
-            // end.
+            // Succeed if the target is already the leader, so that a script that retries until success terminates.
             if (!insistence.reason.equals(asked.done())) {
                 throw e;
             }
@@ -302,9 +311,9 @@ final class GroupReplicas {
     }
 
     /**
-     * Waits until the replica has caught up, at most so long, then promotes it.
+     * Waits up to {@code wait} for the replica to catch up, then promotes it to voter.
      *
-     * @param progress told what it still lacks, every second that it lacks something else
+     * @param progress receives the reason for waiting when it changes, at most once per second
      */
     static void promote(
             AdminClient admin, Group group, int id, Duration wait, LongSupplier nanoClock, Consumer<String> progress) {

@@ -59,7 +59,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Files of the log. */
+/** {@code argosy log}: inspects the Raft log files of a replica. */
 @picocli.CommandLine.Command(
         name = "log",
         description = "Inspects the log files of a replica.",
@@ -68,7 +68,7 @@ import picocli.CommandLine.Parameters;
         footer = "argosy log dump /var/lib/argosy/data")
 public final class LogCommand extends CommandGroup {
 
-    /** {@code argosy log dump}. */
+    /** {@code argosy log dump}: prints the entries of log segments, offline and read-only. */
     @picocli.CommandLine.Command(
             name = "dump",
             description = {
@@ -141,7 +141,7 @@ public final class LogCommand extends CommandGroup {
                         .put("prevTerm", head.prevTerm());
                 emit(body, segment + ": first index " + head.firstIndex() + ", term before " + head.prevTerm());
             } else if (item instanceof SegmentDump.RecordHead) {
-                return; // How entries were grouped on their way to the disk says nothing to a reader of the log.
+                return; // The grouping of entries into disk records is of no interest to the reader.
             } else if (item instanceof SegmentDump.Truncation cut) {
                 body.put("item", "truncation").put("fromIndex", cut.fromIndex());
                 emit(body, at(item) + "truncated: entries from " + cut.fromIndex() + " onward are discarded");

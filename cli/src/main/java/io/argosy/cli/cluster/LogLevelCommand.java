@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy raft log-level}. */
+/** {@code argosy raft log-level}: temporarily changes the logging level of a running replica. */
 @Command(
         name = "log-level",
         description = {
@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
         footer = "argosy raft log-level debug --replica 2 --of raft --for 10m")
 final class LogLevelCommand extends OnReplica {
 
-    /** As the command line names them. */
+    /** The logging levels, in lower case as on the command line. */
     enum Level {
         error,
         warn,

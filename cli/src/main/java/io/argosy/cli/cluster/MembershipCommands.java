@@ -17,12 +17,15 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Changes of a broker group's replicas: one at a time, each done when it is answered. */
+/**
+ * The {@code argosy raft} subcommands that change a broker group's membership, leadership and flush mode. Each change
+ * is complete when the command returns.
+ */
 final class MembershipCommands {
 
     private MembershipCommands() {}
 
-    /** {@code argosy raft add}. */
+    /** {@code argosy raft add}: adds a new replica as a learner. */
     @Command(
             name = "add",
             description = {
@@ -42,7 +45,7 @@ final class MembershipCommands {
         }
     }
 
-    /** {@code argosy raft promote}. */
+    /** {@code argosy raft promote}: promotes a learner to voter once it has caught up. */
     @Command(
             name = "promote",
             description = {"Promotes a learner to a voter once it has caught up."},
@@ -62,7 +65,7 @@ final class MembershipCommands {
         }
     }
 
-    /** {@code argosy raft remove}. */
+    /** {@code argosy raft remove}: removes a replica from its broker group. */
     @Command(
             name = "remove",
             description = {
@@ -78,7 +81,7 @@ final class MembershipCommands {
         }
     }
 
-    /** {@code argosy raft replace}. */
+    /** {@code argosy raft replace}: adds and promotes a new replica, then removes the old replica. */
     @Command(
             name = "replace",
             description = {
@@ -139,7 +142,7 @@ final class MembershipCommands {
         }
     }
 
-    /** {@code argosy raft priority}. */
+    /** {@code argosy raft priority}: sets a replica's priority in leader elections. */
     @Command(
             name = "priority",
             description = {
@@ -163,7 +166,7 @@ final class MembershipCommands {
         }
     }
 
-    /** {@code argosy raft flush}. */
+    /** {@code argosy raft flush}: sets whether a broker group fsyncs messages before it acknowledges them. */
     @Command(
             name = "flush",
             description = {
@@ -175,7 +178,7 @@ final class MembershipCommands {
             },
             footer = "argosy raft flush fsync")
     static final class Flush extends OnBrokerGroup {
-        /** As on the command line. */
+        /** The flush modes, in lower case as on the command line. */
         private enum Mode {
             fsync,
             async
@@ -195,7 +198,7 @@ final class MembershipCommands {
         }
     }
 
-    /** {@code argosy raft transfer}. */
+    /** {@code argosy raft transfer}: transfers leadership to another voter. */
     @Command(
             name = "transfer",
             description = {
@@ -220,7 +223,11 @@ final class MembershipCommands {
                     "LeadershipTransferred", Json.object().put("replicaId", seen.getLeaderId()), transferred(to, seen));
         }
 
-        /** @param to 0 if the command named no replica */
+        /**
+         * Describes the result of a leadership transfer.
+         *
+         * @param to the requested leader, or 0 if the command named no replica
+         */
         static String transferred(int to, DescribeReplicaResponse seen) {
             int taken = to == 0 || seen.getLeaderId() == 0 ? seen.getLeaderId() : to;
             int priority =

@@ -5,7 +5,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Where a replica that is to be added is found. */
+/** The options that give the peer, client and admin addresses of a new replica. */
 final class NewReplica {
 
     @Option(
@@ -40,12 +40,12 @@ final class NewReplica {
         return admin == null ? beside(1) : admin;
     }
 
-    /** Empty if the address was not given, and follows from the peer address. */
+    /** Returns the value of {@code --admin}, or empty if the admin address is derived from the peer address. */
     Optional<String> givenAdmin() {
         return Optional.ofNullable(admin);
     }
 
-    /** The port that is so many above the peer port, on the same host. */
+    /** Returns the peer address with the given offset added to its port. */
     String beside(int ports) {
         int colon = peer.lastIndexOf(':');
         try {
@@ -53,7 +53,7 @@ final class NewReplica {
                 return peer.substring(0, colon) + ":" + (Integer.parseInt(peer.substring(colon + 1)) + ports);
             }
         } catch (NumberFormatException e) {
-            // Said below.
+            // Reported by the exception below.
         }
         throw CommandFailure.usage("'" + peer + "' is not a valid address; use HOST:PORT");
     }

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.Function;
 import picocli.CommandLine.Option;
 
-/** A command about one replica of a broker group. */
+/** The base class of commands that target one replica, selected with {@code --replica}. */
 abstract class OnReplica extends OnBrokerGroup {
 
     @Option(
@@ -31,7 +31,7 @@ abstract class OnReplica extends OnBrokerGroup {
                         + ": 'argosy raft status' lists its replicas"));
     }
 
-    /** Asks that replica itself. */
+    /** Sends the request directly to the selected replica instead of to the leader. */
     final <T extends Message> T ask(AdminClient admin, Group group, Function<AdminBlockingStub, T> call) {
         AdminClient.Said<T> said = admin.askEach(List.of(replica(group)), call).get(0);
         return said.answer().orElseThrow(() -> said.failure().orElseThrow());

@@ -4,7 +4,7 @@ import io.argosy.raft.Member;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Priorities of replicas. */
+/** Parses and validates a replica's leader priority. */
 final class PriorityConverter implements ITypeConverter<Integer> {
 
     @Override
@@ -15,7 +15,7 @@ final class PriorityConverter implements ITypeConverter<Integer> {
                 return priority;
             }
         } catch (NumberFormatException e) {
-            // Said below.
+            // Reported by the exception below.
         }
         throw new TypeConversionException(
                 "'" + text + "' is not a priority: use a number from 0 to " + Member.PRIORITY_MAX);

@@ -13,7 +13,9 @@ import java.util.HexFormat;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Replicas and their group. */
+/**
+ * {@code argosy raft}: manages the replicas of a broker group, including membership, leadership, upgrades and repair.
+ */
 @Command(
         name = "raft",
         description = "Manages the replicas of a broker group: membership, leadership, upgrades and repair.",
@@ -37,7 +39,7 @@ import picocli.CommandLine.Option;
         footer = "argosy raft status")
 public final class RaftCommand extends CommandGroup {
 
-    /** {@code argosy raft bootstrap}. */
+    /** {@code argosy raft bootstrap}: initializes a new broker group from empty replicas. */
     @Command(
             name = "bootstrap",
             description = {
@@ -56,7 +58,7 @@ public final class RaftCommand extends CommandGroup {
                         + " replica's client port plus 2")
         private String address = "";
 
-        /** A broker that was started a moment ago may take so long on a small machine. */
+        /** The default timeout, long enough for newly started brokers on a small machine. */
         private static final Duration STARTING = Duration.ofMinutes(1);
 
         /** Must match the error that a replica returns when it cannot reach another replica. */

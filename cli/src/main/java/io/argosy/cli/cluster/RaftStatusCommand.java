@@ -23,7 +23,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
-/** {@code argosy raft status}. */
+/** {@code argosy raft status}: shows the members of each broker group and their replication progress. */
 @Command(
         name = "status",
         description = {
@@ -45,13 +45,17 @@ final class RaftStatusCommand extends OnEachGroup {
         }
     }
 
-    /** @param drained ids of replicas */
+    /**
+     * The status of one broker group.
+     *
+     * @param drained the IDs of the drained replicas
+     */
     private record Seen(DescribeReplicaResponse group, String problem, List<Integer> drained) {}
 
     private static Seen look(AdminClient admin, Group group) {
         DescribeReplicaResponse seen = admin.describe(group);
         if (seen.getLeaderId() != 0) {
-            // A leader hears that a replica should not lead, and not why.
+            // The leader knows that a replica declines leadership, but not why, so ask those replicas directly.
             List<Replica> unwilling = group.replicas().stream()
                     .filter(replica -> SeenReplica.progress(seen, replica.replicaId())
                             .filter(peer -> peer.getDiskSlow() && !peer.getSilent())
@@ -73,7 +77,11 @@ final class RaftStatusCommand extends OnEachGroup {
                 .toList();
     }
 
-    /** @param peer what the replica that was asked knows of the member */
+    /**
+     * The table row of one member.
+     *
+     * @param peer the member's replication progress, as seen by the queried replica
+     */
     private record Row(MemberInfo member, DescribeReplicaResponse seen, Optional<PeerProgress> peer, boolean drained) {
 
         String state() {
@@ -94,7 +102,10 @@ final class RaftStatusCommand extends OnEachGroup {
             return member.getReplicaId() == seen.getReplicaId();
         }
 
-        /** Only a leader knows how others are. */
+        /**
+         * Returns a value from the member's progress, or the fallback if the queried replica is not the leader. Only
+         * the leader tracks progress.
+         */
         <V> V told(Function<PeerProgress, V> value, V otherwise) {
             return isSeenByLeader() ? peer.map(value).orElse(otherwise) : otherwise;
         }
@@ -103,7 +114,7 @@ final class RaftStatusCommand extends OnEachGroup {
             return seen.getLeaderId() == seen.getReplicaId();
         }
 
-        /** Up to where it has the log; empty if that is not known. */
+        /** Returns the last log index that the member has stored, or empty if it is unknown. */
         Optional<Long> match() {
             return isHere()
                     ? Optional.of(seen.getDurableIndex())
@@ -206,7 +217,7 @@ final class RaftStatusCommand extends OnEachGroup {
                 + (peer.getDiskSlow() ? ", disk slow or full, or clock wrong" : "");
     }
 
-    /** A new leader doesn't know how long a replica was silent before its election. */
+    /** Describes how long a peer has been unresponsive. A new leader can measure this only from its own election. */
     private static String silence(PeerProgress peer) {
         String span = seconds(peer.getSilentMillis());
         if (!peer.getNeverAnswered()) {
@@ -217,7 +228,6 @@ final class RaftStatusCommand extends OnEachGroup {
                 : "silent since the current leader was elected, " + span;
     }
 
-    /** For people. */
     private static String seconds(long millis) {
         return Words.format("%.1f s", millis / 1e3);
     }

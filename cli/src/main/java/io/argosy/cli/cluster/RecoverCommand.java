@@ -32,7 +32,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code argosy raft recover}. */
+/**
+ * {@code argosy raft recover}: recovers a broker group offline after a majority of its replicas is permanently lost.
+ * Can lose acknowledged messages.
+ */
 @Command(
         name = "recover",
         description = {

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code argosy raft reload}. */
+/** {@code argosy raft reload}: makes a running replica reload its configuration file. */
 @Command(
         name = "reload",
         description = {

@@ -4,7 +4,7 @@ import io.argosy.raft.ReplicaId;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Ids of replicas; what no replica can have is a wrong command line, not a refusal by the cluster. */
+/** Parses a replica ID. An ID outside the valid range is a usage error and never reaches the cluster. */
 final class ReplicaIdConverter implements ITypeConverter<Integer> {
 
     @Override

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code argosy raft scrub}. */
+/**
+ * {@code argosy raft scrub}: makes replicas verify the checksums of all stored data and repair corruption from other
+ * replicas.
+ */
 @Command(
         name = "scrub",
         description = {
@@ -59,7 +62,10 @@ final class ScrubCommand extends OnEachGroup {
             description = "Maximum time to wait for repairs after the scan (default: ${DEFAULT-VALUE})")
     private Duration wait = Duration.ZERO;
 
-    /** One replica that is asked; {@code before} are the readings that had ended by then. */
+    /**
+     * A scrub that was started on one replica. {@code before} is the number of scrubs that the replica had completed by
+     * then.
+     */
     private record Asked(Replica replica, long before) {}
 
     @Override
@@ -80,12 +86,12 @@ final class ScrubCommand extends OnEachGroup {
         }
     }
 
-    /** What stands before the id of a replica. */
+    /** Returns the text printed before a replica ID, which includes the broker group if there are several. */
     private static String label(Group group, List<Group> groups) {
         return groups.size() == 1 ? "replica " : "replica " + group.name() + "/";
     }
 
-    /** By replica. */
+    /** The scrub results and errors of one broker group, by replica ID. */
     private record Found(Map<Integer, ScrubResponse> seen, Map<Integer, String> failures) {}
 
     private Found scrub(AdminClient admin, Group group, String label) {
@@ -117,7 +123,7 @@ final class ScrubCommand extends OnEachGroup {
         return new Found(seen, failures);
     }
 
-    /** 0, which means as configured, if the option was not given. */
+    /** Returns the {@code --rate} in bytes per second, or 0 to use the replica's configured rate. */
     private long bytesPerSecond() {
         if (mebibytesPerSecond == null) {
             return 0;
@@ -135,7 +141,10 @@ final class ScrubCommand extends OnEachGroup {
         return admin.askAt(replica.adminAddress(), stub -> stub.scrub(request)).getFinished();
     }
 
-    /** Until all is read, and what was damaged is repaired or time is up. */
+    /**
+     * Polls the replicas until each has finished its scan, and its corruption is repaired or {@code --wait} has
+     * expired.
+     */
     private Map<Integer, ScrubResponse> await(
             AdminClient admin, String label, Map<Integer, Asked> asked, Map<Integer, String> failures) {
         Map<Integer, ScrubResponse> seen = new TreeMap<>();

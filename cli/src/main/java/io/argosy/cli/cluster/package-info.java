@@ -1,6 +1,6 @@
 /**
- * {@code argosy cluster}, {@code raft} and {@code log}: the health of broker groups, their replicas and what lies
- * in their logs.
+ * The commands {@code argosy cluster}, {@code broker-group}, {@code raft} and {@code log}, which inspect and administer
+ * broker groups, replicas and log files.
  */
 @NullMarked
 package io.argosy.cli.cluster;

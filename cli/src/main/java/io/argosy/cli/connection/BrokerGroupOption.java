@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.function.Consumer;
 import picocli.CommandLine.Option;
 
-/** Which broker groups a command is about; without the option, all there are. */
+/**
+ * The {@code --broker-group} option, which limits a command to some broker groups. The default is all broker groups.
+ */
 public final class BrokerGroupOption {
     @Option(
             names = "--broker-group",
@@ -19,7 +21,11 @@ public final class BrokerGroupOption {
         return !names.isEmpty();
     }
 
-    /** @param say receives notes and warnings */
+    /**
+     * Returns an executor for requests to the selected broker groups.
+     *
+     * @param say receives notes and warnings
+     */
     public EachBrokerGroup each(Consumer<String> say) {
         return new EachBrokerGroup(say, names);
     }

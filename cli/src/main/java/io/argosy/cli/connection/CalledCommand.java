@@ -6,10 +6,10 @@ import java.util.stream.Stream;
 import picocli.CommandLine;
 
 /**
- * The command that some words call.
+ * The subcommand that a list of command-line arguments selects.
  *
- * @param name the first words, such as {@code topic create}
- * @param arguments the others
+ * @param name the leading arguments that name the command, such as {@code topic create}
+ * @param arguments the remaining arguments
  */
 public record CalledCommand(CommandLine command, List<String> name, List<String> arguments) {
 
@@ -18,7 +18,11 @@ public record CalledCommand(CommandLine command, List<String> name, List<String>
         arguments = List.copyOf(arguments);
     }
 
-    /** @param program {@code argosy} itself */
+    /**
+     * Resolves the subcommand that the arguments select.
+     *
+     * @param program the root command, {@code argosy}
+     */
     public static CalledCommand of(CommandLine program, List<String> words) {
         CommandLine command = program;
         int depth = 0;
@@ -28,12 +32,15 @@ public record CalledCommand(CommandLine command, List<String> name, List<String>
         return new CalledCommand(command, words.subList(0, depth), words.subList(depth, words.size()));
     }
 
-    /** Whether it takes the options that say where a cluster is. */
+    /** Returns whether the command accepts the cluster connection options. */
     public boolean talksToCluster() {
         return command.getCommandSpec().findOption("--secret-file") != null;
     }
 
-    /** The words with further options. Those stand before the arguments, which may have a {@code --}. */
+    /**
+     * Returns the command line with additional options. The options precede the arguments, which may contain
+     * {@code --}.
+     */
     public String[] with(List<String> options) {
         return Stream.of(name, options, arguments).flatMap(List::stream).toArray(String[]::new);
     }

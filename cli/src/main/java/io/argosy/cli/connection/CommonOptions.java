@@ -31,7 +31,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
-/** Options that all commands that talk to a cluster have. */
+/**
+ * The connection, login and TLS options of all commands that contact a cluster. Creates the clients for these commands.
+ */
 public final class CommonOptions extends OutputOptions implements ClusterAccess.Listener {
 
     public static final String ENDPOINTS_DEFAULT = "127.0.0.1:8081";
@@ -79,14 +81,14 @@ public final class CommonOptions extends OutputOptions implements ClusterAccess.
             description = "Profile to read connection options from. With this option, the ARGOSY_* connection"
                     + " variables are ignored (default: $ARGOSY_PROFILE, then the profile selected with 'argosy"
                     + " profile use')")
-    @SuppressWarnings("UnusedVariable") // The defaults read it.
+    @SuppressWarnings("UnusedVariable") // Read through picocli by Defaults.
     private @Nullable String profile;
 
     private @Nullable Defaults defaults;
 
     private String namespace = "";
 
-    /** Whether the user was told why it takes so long, or will be. */
+    /** Whether the check that explains a slow connection to the user has been scheduled. */
     private boolean watched;
 
     /** The options of a command; empty if the command does not contact a cluster. */
@@ -116,7 +118,10 @@ public final class CommonOptions extends OutputOptions implements ClusterAccess.
                 .orElse("this command " + required + ". To start a local cluster, run 'argosy dev'"));
     }
 
-    /** Looked up once: a command stays with its cluster when another profile is chosen. */
+    /**
+     * Returns the option defaults. They are resolved once, so that a running command keeps its cluster if another
+     * profile is selected.
+     */
     public Defaults defaults() {
         if (defaults == null) {
             defaults = Defaults.of(command(), MainOptions.surroundingsOf(command()));
@@ -124,7 +129,7 @@ public final class CommonOptions extends OutputOptions implements ClusterAccess.
         return defaults;
     }
 
-    /** Which cluster the command talks to, for people. */
+    /** Returns a description of the target cluster, for use in messages. */
     public String cluster() {
         return "the cluster at " + endpoints()
                 + defaults().profile().map(name -> " (profile " + name + ")").orElse("");
@@ -137,7 +142,7 @@ public final class CommonOptions extends OutputOptions implements ClusterAccess.
                 .orElse(ENDPOINTS_DEFAULT);
     }
 
-    /** Empty for one who speaks as a user. */
+    /** Returns the cluster secret file. Empty if none is configured, or if the command runs for a console user. */
     public Optional<Path> secretFile() {
         if (guest().isPresent()) {
             return Optional.empty();
@@ -158,22 +163,25 @@ public final class CommonOptions extends OutputOptions implements ClusterAccess.
                 .or(() -> defaults().of("user-secret-file").map(Path::of));
     }
 
-    /** Of a command that the console runs for somebody. */
+    /** Returns the credential of the console user for whom the command runs, if any. */
     private Optional<Credential> guest() {
         return fromMain(MainOptions::credential);
     }
 
-    /** As whom the command sends and receives messages, and does what operators do if it has no cluster secret. */
+    /** Returns the user credential for sending and receiving, and for admin requests if there is no cluster secret. */
     private Optional<Credential> credential() {
         return guest().or(() -> user().map(name -> new Credential(name, secretOf(name))));
     }
 
-    /** Whether it can ask for more than clients can. */
+    /** Returns whether the command has credentials for admin requests: the cluster secret or a user. */
     public boolean isOperator() {
         return secretFile().isPresent() || guest().isPresent() || user().isPresent();
     }
 
-    /** An empty list would read as if there was nothing: lists hold what a user may describe. */
+    /**
+     * Explains that an empty list may be due to permissions, because a user sees only the resources that it may
+     * describe.
+     */
     public void sayIfUserSeesNone(List<?> items) {
         if (items.isEmpty() && secretFile().isEmpty() && isOperator()) {
             say("argosy: the list is empty, but it includes only resources for which this user has the"
@@ -198,7 +206,7 @@ public final class CommonOptions extends OutputOptions implements ClusterAccess.
         return MainOptions.of(command()).flatMap(given);
     }
 
-    /** Of the clients that send and receive messages for this command. */
+    /** Sets the namespace of the producers and consumers that this command creates. */
     public void namespace(String name) {
         namespace = name;
     }
@@ -207,17 +215,17 @@ public final class CommonOptions extends OutputOptions implements ClusterAccess.
         return timeout == null ? ClusterAccess.TIMEOUT_DEFAULT : timeout;
     }
 
-    /** For a command that has more to wait for than others. */
+    /** Sets a longer default timeout, which applies unless {@code --timeout} was given. */
     public void timeoutUnlessGiven(Duration longer) {
         timeout = givenTimeout().orElse(longer);
     }
 
-    /** Empty if the option was not given. */
+    /** Returns the value of {@code --timeout}, or empty if the option was not given. */
     public Optional<Duration> givenTimeout() {
         return Optional.ofNullable(timeout);
     }
 
-    /** The options that say where the cluster is and who speaks to it, by their long names without dashes. */
+    /** Returns the effective connection, login and TLS options, keyed by long name without leading dashes. */
     public Map<String, String> clusterOptions() {
         Map<String, String> options = new LinkedHashMap<>();
         options.put("endpoints", endpoints());
@@ -228,7 +236,7 @@ public final class CommonOptions extends OutputOptions implements ClusterAccess.
         return options;
     }
 
-    /** The same and {@code --timeout}, as words for another command. */
+    /** Returns {@link #clusterOptions} and {@code --timeout} as command-line arguments for another command. */
     public List<String> clusterWords() {
         Map<String, String> options = clusterOptions();
         givenTimeout().ifPresent(given -> options.put("timeout", given.toMillis() + "ms"));
@@ -257,12 +265,14 @@ public final class CommonOptions extends OutputOptions implements ClusterAccess.
         return access().client();
     }
 
-    /** Refuses options for TLS that do not fit. */
+    /** Fails with a usage error if the TLS options are inconsistent. */
     public void requireTls() {
         CommandFailure.usageIf(tls.problem());
     }
 
-    /** Silence for ten seconds looks like a command that hangs. */
+    /**
+     * Schedules a reachability check after one second, so that a command that cannot connect does not appear to hang.
+     */
     @Override
     public void connecting() {
         if (watched || !output().isTable()) {

@@ -8,14 +8,17 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * What stands for the options that one command was not given: the environment, and then a profile.
+ * Supplies values for omitted connection options, first from environment variables and then from a profile.
  *
- * <p>What was meant for one cluster must not reach another. So a command that is told an address has no profile, unless
- * {@code --profile} names one; and with {@code --profile} the environment does not count.
+ * <p>Credentials for one cluster must not be sent to another. A command with an explicit address therefore uses no
+ * profile unless {@code --profile} names one, and {@code --profile} disables the environment variables.
  */
 public final class Defaults implements OptionDefaults {
 
-    /** A value of the profile that would win against the option beside it, or belongs to another user. */
+    /**
+     * For each profile option, the explicit options that suppress it. The profile's value would otherwise override
+     * them, or belong to another user.
+     */
     private static final Map<String, List<String>> GIVES_WAY_TO = Map.of(
             "secret-file", List.of("user", "tls-certificate"),
             "user", List.of("tls-certificate"),
@@ -32,7 +35,7 @@ public final class Defaults implements OptionDefaults {
         this.profile = profile;
     }
 
-    /** Those of a command whose words are parsed. */
+    /** Resolves the defaults for a parsed command. */
     static Defaults of(CommandSpec command, Surroundings around) {
         OptionDefaults environment = OptionDefaults.in(around.environment());
         Optional<String> named = OptionDefaults.given(command, "profile");
@@ -53,7 +56,9 @@ public final class Defaults implements OptionDefaults {
                         : around.current().map(name -> around.requireProfiles().toUse(name)));
     }
 
-    /** Where {@code --admin} is required, it is the server that the command talks to. */
+    /**
+     * Returns whether the command line gives a server address, with {@code --endpoints} or a required {@code --admin}.
+     */
     private static boolean isToldAnAddress(CommandSpec command) {
         OptionSpec admin = command.findOption("--admin");
         return OptionDefaults.given(command, "endpoints").isPresent() || (admin != null && admin.required());
@@ -72,17 +77,20 @@ public final class Defaults implements OptionDefaults {
         return givesWay ? Optional.empty() : profile.map(used -> used.options().get(option));
     }
 
-    /** Whether an option, the environment or a profile says where the cluster is. */
+    /** Returns whether an option, an environment variable or a profile gives the cluster's address. */
     boolean selectsCluster() {
         return isToldAnAddress(command) || of("endpoints").isPresent();
     }
 
-    /** The name of the profile that is used. */
+    /** Returns the name of the profile in use, if any. */
     public Optional<String> profile() {
         return profile.map(Profile::name);
     }
 
-    /** Where the value that the command has for an option comes from, for people. */
+    /**
+     * Returns the source of an option's value, for display: the command line, an environment variable, a profile or the
+     * default.
+     */
     public String origin(String option) {
         if (OptionDefaults.given(command, option)
                 .filter(value -> !value.equals("false"))

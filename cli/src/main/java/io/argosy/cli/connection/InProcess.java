@@ -16,9 +16,11 @@ public final class InProcess implements Commands {
     private final Optional<Credential> user;
 
     /**
-     * @param main of the command that needs others
-     * @param cluster the options that say where it is, a word each
-     * @param user as whom the commands speak; empty for what the options and the environment say
+     * Creates a runner.
+     *
+     * @param main the root options of the calling command
+     * @param cluster the connection options, as command-line arguments
+     * @param user the user to run the commands as; empty to use the credentials in the connection options
      */
     public InProcess(MainOptions main, List<String> cluster, Optional<Credential> user) {
         this.main = main;
@@ -34,7 +36,7 @@ public final class InProcess implements Commands {
 
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        // A text that begins with "@" is a text here, and no file of this machine.
+        // Disable @file expansion, so that a console user cannot read files on this machine.
         int code = line.setExpandAtFiles(false)
                 .setOut(new PrintWriter(out, true))
                 .setErr(new PrintWriter(err, true))

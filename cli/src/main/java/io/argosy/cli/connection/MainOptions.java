@@ -10,7 +10,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
-/** The options that may stand before the command: {@code argosy -e HOST:PORT topic list}. */
+/** The options of the root command, which precede the subcommand, as in {@code argosy -e HOST:PORT topic list}. */
 public abstract class MainOptions implements OptionDefaults.Source {
 
     private final Surroundings surroundings;
@@ -30,14 +30,14 @@ public abstract class MainOptions implements OptionDefaults.Source {
     private @Nullable Path userSecretFile;
 
     @Option(names = "--profile", paramLabel = "NAME", description = "Profile to read connection options from")
-    @SuppressWarnings("UnusedVariable") // The defaults read it.
+    @SuppressWarnings("UnusedVariable") // Read through picocli by Defaults.
     private @Nullable String profile;
 
     protected MainOptions(Surroundings surroundings) {
         this.surroundings = surroundings;
     }
 
-    /** Those of the command line that the command is a part of. */
+    /** Returns the environment variables and profiles of the command line that contains the command. */
     public static Surroundings surroundingsOf(CommandSpec command) {
         return of(command).map(main -> main.surroundings).orElseGet(Surroundings::embedded);
     }
@@ -47,7 +47,10 @@ public abstract class MainOptions implements OptionDefaults.Source {
         return Defaults.of(command, surroundings);
     }
 
-    /** Those of the command line that the command is a part of; empty if another program has it, as tests do. */
+    /**
+     * Returns the root options of the command line that contains the command. Empty if the root is not {@code argosy},
+     * as in some tests.
+     */
     public static Optional<MainOptions> of(CommandSpec command) {
         return command.root().userObject() instanceof MainOptions main ? Optional.of(main) : Optional.empty();
     }
@@ -64,16 +67,19 @@ public abstract class MainOptions implements OptionDefaults.Source {
         return Optional.ofNullable(userSecretFile);
     }
 
-    /** The command speaks as this user, whatever its options and the environment say. */
+    /** Runs the command as this user, overriding the options and environment variables. */
     final void speakAs(Credential user) {
         credential = Optional.of(user);
     }
 
-    /** Of a command that the console runs for somebody; no option, as every process of a machine can read those. */
+    /**
+     * Returns the credential of the console user, if any. It is not an option, because other processes can read command
+     * lines.
+     */
     final Optional<Credential> credential() {
         return credential;
     }
 
-    /** Another command line of this program, with the command that the words call; it knows its words alone. */
+    /** Creates a new command line for the given arguments, without environment variables or profiles. */
     protected abstract CommandLine another(List<String> words);
 }

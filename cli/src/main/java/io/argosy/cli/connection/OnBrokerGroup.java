@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Mixin;
 
-/** A command about one broker group: the one that is named, or else the only one there is. */
+/**
+ * The base class of commands that target one broker group: the group named by {@code --broker-group}, or the cluster's
+ * only group.
+ */
 public abstract class OnBrokerGroup extends OnCluster implements Runnable {
 
     @Mixin
@@ -26,7 +29,10 @@ public abstract class OnBrokerGroup extends OnCluster implements Runnable {
         return AdminClient.theOnly(each.groups(admin));
     }
 
-    /** The one that made a recall handle or the id of a transaction; for other texts any, which says what is wrong. */
+    /**
+     * Returns the broker group that issued a recall handle or transaction ID. For an invalid handle, returns any broker
+     * group, which then reports the error.
+     */
     protected static Group makerOf(String handle, List<Group> groups) {
         return groups.stream()
                 .filter(group -> HandleOrigin.ofWaiting(handle).equals(Optional.of(group.name())))
@@ -34,7 +40,7 @@ public abstract class OnBrokerGroup extends OnCluster implements Runnable {
                 .orElseGet(() -> AdminClient.any(groups));
     }
 
-    /** Before the cluster is asked. */
+    /** Validates the arguments before the cluster is contacted. */
     protected void checkWords() {}
 
     protected abstract void run(AdminClient admin, Group where);

@@ -3,7 +3,7 @@ package io.argosy.cli.connection;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** A command that talks to a cluster. */
+/** The base class of commands that contact a cluster. Provides the connection options. */
 @Command(mixinStandardHelpOptions = true)
 public abstract class OnCluster {
 

@@ -6,8 +6,8 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
 
 /**
- * A command that goes to all broker groups, or to those that are named; it ends with 5 if one of them could not be
- * asked.
+ * The base class of commands that contact all broker groups, or those named by {@code --broker-group}. Exits with code
+ * 5 if a broker group could not be queried.
  */
 public abstract class OnEachGroup extends OnCluster implements Callable<Integer> {
     @Mixin
@@ -23,7 +23,7 @@ public abstract class OnEachGroup extends OnCluster implements Callable<Integer>
         return each.exitCode();
     }
 
-    /** Before the cluster is asked. */
+    /** Validates the arguments before the cluster is contacted. */
     protected void checkWords() {}
 
     protected abstract void run(AdminClient admin, EachBrokerGroup each);

@@ -22,11 +22,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * How to reach one cluster, under a name. It names the files of secrets, and never holds one.
+ * A named set of connection options for one cluster. A profile stores the paths of secret files, never the secrets.
  *
- * @param options by their long names without dashes; {@code endpoints} is always there
- * @param runsIn of a cluster that {@code argosy dev} or {@code cluster.sh} has started: the folder with a file NAME.pid
- *     for each of its processes
+ * @param options the values by long option name without leading dashes; always contains {@code endpoints}
+ * @param runsIn for a cluster started by {@code argosy dev} or {@code cluster.sh}, the directory with a NAME.pid file
+ *     for each process
  */
 public record Profile(String name, Map<String, String> options, Optional<Path> runsIn) {
 
@@ -42,14 +42,18 @@ public record Profile(String name, Map<String, String> options, Optional<Path> r
             "tls-certificate",
             "tls-key");
 
-    /** Those that name a file. */
+    /** The options whose values are file paths. */
     public static final Set<String> FILES =
             Set.of("secret-file", "user-secret-file", "tls-ca", "tls-certificate", "tls-key");
 
     private static final Set<String> FLAGS = Set.of("tls", "tls-insecure");
     private static final String RUNS_IN = "runs-in";
 
-    /** @throws IllegalArgumentException if an option is wrong, with the reason */
+    /**
+     * Validates the options.
+     *
+     * @throws IllegalArgumentException if an option is missing or invalid
+     */
     public Profile {
         options = Map.copyOf(options);
         if (!options.containsKey("endpoints")) {
@@ -64,15 +68,15 @@ public record Profile(String name, Map<String, String> options, Optional<Path> r
         }
     }
 
-    /** Where the cluster is. */
     public String endpoints() {
         return options.getOrDefault("endpoints", "");
     }
 
     /**
-     * A path in the file begins in the file's folder, or after {@code ~/} in the home folder.
+     * Reads a profile. Relative paths are resolved against the file's directory, and {@code ~/} against the home
+     * directory.
      *
-     * @throws CommandFailure if it cannot be read, or is wrong
+     * @throws CommandFailure if the file is unreadable or invalid
      */
     static Profile read(String name, Path file, Path home) {
         List<String> keys = new ArrayList<>(OPTIONS);
@@ -100,7 +104,7 @@ public record Profile(String name, Map<String, String> options, Optional<Path> r
         return (text.startsWith("~/") ? home.resolve(text.substring(2)) : file.resolveSibling(text)).toString();
     }
 
-    /** As its file has it. */
+    /** Returns the content of the profile's YAML file. */
     String yaml() {
         StringBuilder text = new StringBuilder();
         OPTIONS.stream().filter(options::containsKey).forEach(key -> line(text, key, options.getOrDefault(key, "")));
@@ -108,7 +112,7 @@ public record Profile(String name, Map<String, String> options, Optional<Path> r
         return text.toString();
     }
 
-    /** A text of JSON is one of YAML too. */
+    /** Appends one YAML entry. Strings are quoted as JSON, which is also valid YAML. */
     private static void line(StringBuilder text, String key, String value) {
         text.append(key)
                 .append(": ")
@@ -117,8 +121,8 @@ public record Profile(String name, Map<String, String> options, Optional<Path> r
     }
 
     /**
-     * Whether it is of a cluster on this machine of which no process runs. That is looked up and not noted, because a
-     * cluster that is killed notes nothing.
+     * Returns whether the profile belongs to a local cluster that has no running process. The processes are checked
+     * each time, because a killed cluster cannot update its profile.
      */
     public boolean hasEnded() {
         return runsIn.filter(folder -> !hasProcess(folder)).isPresent();
@@ -137,7 +141,10 @@ public record Profile(String name, Map<String, String> options, Optional<Path> r
         }
     }
 
-    /** The number of a process that has ended may be that of another program by now. */
+    /**
+     * Returns whether the PID belongs to a running server. Checks the command line, because the PID may have been
+     * reused.
+     */
     private static boolean isServer(Path pidFile, Path folder) throws IOException {
         try {
             return ProcessHandle.of(Long.parseLong(Files.readString(pidFile).strip()))

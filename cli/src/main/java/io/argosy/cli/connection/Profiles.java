@@ -17,15 +17,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The profiles of a user: a folder with a file NAME.yaml for each. Two more files hold a name each. {@code chosen} is
- * what the user has said, and never gives way to the defaults. {@code started} is a cluster that was started on this
- * machine; it counts if nothing is chosen, and only while it runs.
+ * Stores a user's connection profiles, as one NAME.yaml file each in one directory. Two more files each hold a profile
+ * name. {@code chosen} names the profile that the user selected, which never falls back to the defaults.
+ * {@code started} names a locally started cluster, and applies only while that cluster runs and no profile is chosen.
  *
  * <p>All methods throw {@link CommandFailure} if a file cannot be read or written.
  */
 public final class Profiles {
 
-    /** In the place of a name: no profile. */
+    /** The reserved name that means "use no profile". */
     public static final String NONE = "none";
 
     private static final Pattern NAME = Pattern.compile("[\\p{L}\\p{N}][\\p{L}\\p{N}._-]{0,63}");
@@ -41,7 +41,7 @@ public final class Profiles {
         this.home = home;
     }
 
-    /** Where the XDG Base Directory Specification has them; empty for a user without a home folder. */
+    /** Returns the profiles in the XDG configuration directory, or empty if the user has no home directory. */
     public static Optional<Profiles> of(Map<String, String> environment, String systemHome) {
         Optional<Path> home = absolute(environment.getOrDefault("HOME", "")).or(() -> absolute(systemHome));
         return absolute(environment.getOrDefault("XDG_CONFIG_HOME", ""))
@@ -53,7 +53,7 @@ public final class Profiles {
         return Optional.of(Path.of(text)).filter(Path::isAbsolute);
     }
 
-    /** Of the profile, which need not exist. */
+    /** Returns the path of the profile's file, which need not exist. */
     public Path file(String name) {
         CommandFailure.usageIf(
                 !isName(name),
@@ -66,7 +66,7 @@ public final class Profiles {
         return NAME.matcher(name).matches() && !name.equals(NONE);
     }
 
-    /** In the order of the alphabet. */
+    /** Returns the profile names in alphabetical order. */
     public List<String> names() {
         if (!Files.isDirectory(folder)) {
             return List.of();
@@ -83,7 +83,7 @@ public final class Profiles {
         }
     }
 
-    /** Whether its cluster runs or not. */
+    /** Reads a profile, whether or not its cluster is running. */
     public Profile read(String name) {
         return Profile.read(name, existing(name), home);
     }
@@ -97,7 +97,10 @@ public final class Profiles {
         return file;
     }
 
-    /** Another cluster may be at the address of one that has ended: it must not get what was meant for this one. */
+    /**
+     * Reads a profile for connecting. Fails if its local cluster has stopped, because another cluster may now use the
+     * same address.
+     */
     Profile toUse(String name) {
         Profile profile = read(name);
         if (profile.hasEnded()) {
@@ -108,7 +111,7 @@ public final class Profiles {
         return profile;
     }
 
-    /** The name of the one for commands that are told nothing. */
+    /** Returns the name of the profile that commands use by default. */
     public Optional<String> current() {
         return nameIn(CHOSEN).or(() -> nameIn(STARTED).filter(this::runs));
     }
@@ -126,7 +129,7 @@ public final class Profiles {
         return local(name).filter(Profile::hasEnded).isPresent();
     }
 
-    /** Empty unless it is as a start has written it. */
+    /** Returns the profile if it is valid and belongs to a locally started cluster. */
     private Optional<Profile> local(String name) {
         try {
             return Optional.of(read(name)).filter(profile -> profile.runsIn().isPresent());
@@ -135,7 +138,11 @@ public final class Profiles {
         }
     }
 
-    /** @param name {@link #NONE} for the defaults */
+    /**
+     * Selects the default profile.
+     *
+     * @param name the profile's name, or {@link #NONE} to use no profile
+     */
     public void choose(String name) {
         if (name.equals(NONE)) {
             delete(folder.resolve(CHOSEN));
@@ -145,12 +152,12 @@ public final class Profiles {
         }
     }
 
-    /** In the place of one with its name, if there is one. */
+    /** Saves the profile, replacing any profile with the same name. */
     public void save(Profile profile) {
         write(file(profile.name()), profile.yaml());
     }
 
-    /** And the choice of it. */
+    /** Deletes the profile, and deselects it if it is the default. */
     public void remove(String name) {
         Path file = existing(name);
         for (String choice : List.of(CHOSEN, STARTED)) {
@@ -162,12 +169,13 @@ public final class Profiles {
     }
 
     /**
-     * Saves the profile of a cluster that has just started on this machine, and makes it the current one unless that
-     * would lead commands away from another cluster.
+     * Saves the profile of a newly started local cluster, and makes it the default unless that would redirect commands
+     * away from another cluster.
      *
-     * @param wanted gets a number after its name if that belongs to the user, or to another cluster that runs
-     * @param defaultIsTaken whether a cluster is at the default address
-     * @return its name
+     * @param wanted the profile; its name gets a numeric suffix if a saved profile or another running cluster has that
+     *     name
+     * @param defaultIsTaken whether a cluster is listening at the default address
+     * @return the name under which the profile was saved
      */
     public String started(Profile wanted, BooleanSupplier defaultIsTaken) {
         try (FileChannel lock = FileChannel.open(
@@ -222,7 +230,7 @@ public final class Profiles {
         }
     }
 
-    /** A command that runs meanwhile reads the old text or the new one. */
+    /** Replaces the file atomically, so that a concurrent command reads either the old or the new content. */
     private void write(Path file, String text) {
         Path aside = folder.resolve("." + ProcessHandle.current().pid() + ".new");
         try {

@@ -5,37 +5,37 @@ import io.argosy.benchmarks.OptionDefaults;
 import java.util.Map;
 import java.util.Optional;
 
-/** What a command line knows beside its words. */
+/** The inputs of a command other than its arguments: environment variables and profiles. */
 public record Surroundings(Map<String, String> environment, Optional<Profiles> profiles) {
 
-    /** For a command that another one runs, and tells all that it needs. */
+    /** No environment variables and no profiles, for a command that gets all its options from a calling command. */
     public static final Surroundings NOTHING = new Surroundings(Map.of(), Optional.empty());
 
     public Surroundings {
         environment = Map.copyOf(environment);
     }
 
-    /** Of the user who has typed the command. */
+    /** Returns the given environment variables with the profiles of the current OS user. */
     public static Surroundings ofUser(Map<String, String> environment) {
         return new Surroundings(environment, Profiles.of(environment, System.getProperty("user.home", "")));
     }
 
-    /** Of a program that has the command line in its process, as tests do: no profile is read or written. */
+    /** Returns the process's environment variables without profiles, for tests and programs that embed the CLI. */
     public static Surroundings embedded() {
         return new Surroundings(System.getenv(), Optional.empty());
     }
 
-    /** What {@code ARGOSY_PROFILE} names. */
+    /** Returns the value of {@code ARGOSY_PROFILE}. */
     public Optional<String> profileOfShell() {
         return OptionDefaults.in(environment).of("profile");
     }
 
-    /** The name of the profile for commands that are given no option. */
+    /** Returns the name of the profile that commands use if {@code --profile} is omitted. */
     public Optional<String> current() {
         return profiles.flatMap(all -> profileOfShell().or(all::current)).filter(name -> !name.equals(Profiles.NONE));
     }
 
-    /** For a command that cannot do without. */
+    /** Returns the profiles, or fails with a usage error if there is no profile directory. */
     public Profiles requireProfiles() {
         return profiles.orElseThrow(
                 () -> CommandFailure.usage("there is no directory for profiles: set HOME or XDG_CONFIG_HOME"));

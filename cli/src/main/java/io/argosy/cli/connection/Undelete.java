@@ -27,7 +27,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** What {@code topic undelete} and {@code group undelete} share. */
+/**
+ * The base class of {@code topic undelete} and {@code group undelete}. Restores a deleted resource in all its broker
+ * groups, and resolves name conflicts.
+ */
 public abstract class Undelete extends OnEachGroup {
 
     @Option(
@@ -58,29 +61,29 @@ public abstract class Undelete extends OnEachGroup {
         this.kind = kind;
     }
 
-    /** That it had. */
+    /** Returns the name of the deleted topic or consumer group. */
     protected abstract String name();
 
     /**
-     * The one that has the name now, in one broker group.
+     * The topic or consumer group that currently has the name, in one broker group.
      *
-     * @param messages 0 for a consumer group
-     * @param canComeBack if it were deleted
+     * @param messages the number of stored messages; 0 for a consumer group
+     * @param canComeBack whether it could be restored after a deletion
      * @param id increases with each creation in the broker group; 0 if the broker does not report it
      * @param changedMillis when a topic's settings were last set, which {@code --replace} does too; 0 if unknown
      * @param fifo whether it is a FIFO topic
      */
     public record Other(long messages, boolean canComeBack, int id, long changedMillis, boolean fifo) {}
 
-    /** Fails with "not found" if none has the name. */
+    /** Describes the resource that currently has the name. Fails with "not found" if there is none. */
     protected abstract Other describe(AdminClient admin, Group where, String name);
 
-    /** For a day. */
+    /** Deletes the resource that currently has the name. The resource can be restored for 24 hours. */
     protected abstract Object delete(AdminClient admin, Group where, String name);
 
     protected abstract UndeleteResponse undelete(AdminBlockingStub stub, UndeleteRequest request);
 
-    /** Refuses what only some broker groups would refuse. */
+    /** Checks preconditions across all broker groups first, so that the restore is not applied in only some of them. */
     protected void check(AdminClient admin, EachBrokerGroup each, List<Group> groups, String name) {}
 
     @Override
@@ -135,12 +138,13 @@ public abstract class Undelete extends OnEachGroup {
         };
         List<Group> places = List.copyOf(parts.keySet());
         if (places.size() > 1) {
-            // Each leader knows only the consumers of its broker group.
+            // Do a dry run everywhere first, because each leader knows only the consumers of its own broker group.
             each.look(admin, places, where -> ask.apply(where, true));
             each.requireAll("so nothing was restored");
         }
         List<Part<Back>> back = each.change(admin, places, where -> ask.apply(where, false));
-        // Afterwards: until the old one is back, clients would create it again.
+        // Delete the conflicting resources last: until the old resource is restored, clients would auto-create them
+        // again.
         List<Group> elsewhere =
                 groups.stream().filter(group -> !parts.containsKey(group)).toList();
         if (replace && !elsewhere.isEmpty()) {
@@ -198,7 +202,10 @@ public abstract class Undelete extends OnEachGroup {
                 || (current.changedMillis() != 0 && current.changedMillis() <= deleted.deletedMillis());
     }
 
-    /** Looks again: a client may have taken the name since. */
+    /**
+     * Deletes the resources with the same name in other broker groups. Queries again, because a client may have created
+     * one meanwhile.
+     */
     private void deleteOthers(AdminClient admin, EachBrokerGroup each, List<Group> groups, String name) {
         List<Group> safe = new ArrayList<>();
         for (Part<Other> other : withTheName(admin, each, groups, name)) {
@@ -238,7 +245,10 @@ public abstract class Undelete extends OnEachGroup {
                 .toList();
     }
 
-    /** A deletion that was finished later, or by a broker group with a wrong clock, looks like two. */
+    /**
+     * Reports the broker groups whose deletion was not restored. A deletion that completed later, or under a wrong
+     * clock, looks like a separate deletion.
+     */
     private void sayWhatStaysDeleted(String where) {
         if (!where.isEmpty()) {
             common.say("note: a " + kind.words + " " + name() + " was deleted in " + where
@@ -251,7 +261,10 @@ public abstract class Undelete extends OnEachGroup {
         return as.isEmpty() ? "" : " --as=" + ShownName.word(as);
     }
 
-    /** The same command would take what is back already for another one with the name. */
+    /**
+     * Prints the command that completes a partial restore. Repeating the original command would treat the restored
+     * parts as name conflicts.
+     */
     private void sayHowToFinish(String left) {
         String options = "--replace --broker-group " + left + asOption();
         common.say("note: the restore did not complete in " + left + "; run '" + kind.undelete(options, name())

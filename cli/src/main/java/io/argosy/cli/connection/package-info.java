@@ -1,6 +1,6 @@
 /**
- * The way to a cluster: options that say where it is and who asks, the client ports, and the calls of operators to
- * one broker group or to each.
+ * Connects commands to a cluster: the connection and login options, their defaults from environment variables and
+ * profiles, and the base classes of commands that target one broker group or several.
  */
 @NullMarked
 package io.argosy.cli.connection;

@@ -14,7 +14,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy dlq move}. */
+/** {@code argosy dlq move}: moves one message to the dead-letter queue of a consumer group. */
 @Command(
         name = "move",
         description = {
@@ -42,7 +42,7 @@ final class BuryCommand extends OnBrokerGroup {
         CommandFailure.usageIf(queue < 0 || offset < 0, "QUEUE and OFFSET must be 0 or more");
     }
 
-    /** Each broker group has queues of the same numbers. */
+    /** Requires exactly one broker group, because queue numbers are unique only within a broker group. */
     @Override
     protected Group where(AdminClient admin, EachBrokerGroup each) {
         List<Group> places = each.groupsWith(admin, topic);

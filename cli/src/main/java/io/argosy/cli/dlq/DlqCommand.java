@@ -21,7 +21,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Dead letters: messages that a consumer group has failed to work on as often as it may. */
+/**
+ * {@code argosy dlq}: inspects and redrives dead-letter messages, which are messages that have used up their delivery
+ * attempts.
+ */
 @Command(
         name = "dlq",
         description = {
@@ -40,7 +43,7 @@ public final class DlqCommand extends CommandGroup {
 
     private static final int BODY_CHARS_MAX = 60;
 
-    /** {@code argosy dlq list}. */
+    /** {@code argosy dlq list}: lists the consumer groups that have dead-letter messages. */
     @Command(
             name = "list",
             description = {
@@ -65,7 +68,7 @@ public final class DlqCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy dlq show}. */
+    /** {@code argosy dlq show}: shows a consumer group's dead-letter messages and why each failed. */
     @Command(
             name = "show",
             description = {

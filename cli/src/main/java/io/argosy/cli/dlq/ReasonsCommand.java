@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy dlq reasons}. */
+/** {@code argosy dlq reasons}: counts a consumer group's dead-letter messages by original topic and failure reason. */
 @Command(
         name = "reasons",
         description = {

@@ -28,7 +28,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy dlq redrive}. */
+/** {@code argosy dlq redrive}: sends a consumer group's dead-letter messages back to their original topics. */
 @Command(
         name = "redrive",
         description = {
@@ -93,7 +93,7 @@ final class RedriveCommand extends OnEachGroup {
         long count = 0;
         SortedSet<String> otherGroups = new TreeSet<>();
         long retried = 0;
-        // One after the other: the rate is that of all.
+        // Redrive one broker group at a time, because --rate limits the total rate.
         for (Part<LettersLeft> part : parts) {
             LettersLeft letters = part.answer();
             Set<String> topics = new HashSet<>();
@@ -133,7 +133,10 @@ final class RedriveCommand extends OnEachGroup {
                 + ". Use --only-this-group to avoid these duplicates";
     }
 
-    /** The redrive needs no permission to describe the topic, so a rejection here must not stop it. */
+    /**
+     * Returns the topic's other consumer groups. The redrive needs no permission to describe the topic, so a rejection
+     * here must not stop it.
+     */
     private List<String> otherGroupsOf(AdminClient admin, Group at, String topic) {
 
         try {
@@ -154,7 +157,7 @@ final class RedriveCommand extends OnEachGroup {
         LettersLeft letters =
                 new LettersLeft((queueId, from) -> page(admin, at, queueId, from), LettersLeft.IN_ORDER_MAX);
         if (letters.isUnknown()) {
-            admin.at(at).describeGroup(group); // Fails if the name is mistyped.
+            admin.at(at).describeGroup(group); // Fails if the consumer group does not exist.
         }
         return letters;
     }

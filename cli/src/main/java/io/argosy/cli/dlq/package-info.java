@@ -1,4 +1,4 @@
-/** {@code argosy dlq}: dead letters, why they are there, and how they are sent again. */
+/** The {@code argosy dlq} commands, which inspect dead-letter queues and redrive their messages. */
 @NullMarked
 package io.argosy.cli.dlq;
 

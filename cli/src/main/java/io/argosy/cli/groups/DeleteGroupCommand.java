@@ -17,7 +17,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy group delete}. */
+/** {@code argosy group delete}: deletes a consumer group and its offsets. */
 @Command(
         name = "delete",
         description = {
@@ -72,7 +72,10 @@ final class DeleteGroupCommand extends OnEachGroup {
                 "deleted consumer group " + name + Deleted.Kind.GROUP.wayBack(name, untilMillis));
     }
 
-    /** Each leader knows only those that read from its broker group, and would delete what the others refuse to. */
+    /**
+     * Fails if the consumer group has connected consumers in any broker group. Each leader knows only its own
+     * consumers, so without this check some broker groups could delete the group while others reject the deletion.
+     */
     static void requireNoConsumers(
             AdminClient admin, EachBrokerGroup each, List<Group> groups, String name, String consequence) {
         List<String> consumers = each

@@ -10,7 +10,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy group drop-filter}. */
+/**
+ * {@code argosy group drop-filter}: removes the filter of offline consumers, so that messages stop waiting for them.
+ */
 @Command(
         name = "drop-filter",
         description = {

@@ -36,7 +36,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy group explain}. */
+/** {@code argosy group explain}: diagnoses why a consumer group is lagging or stuck, and suggests a fix. */
 @Command(
         name = "explain",
         description = {
@@ -54,7 +54,7 @@ import picocli.CommandLine.Parameters;
         footer = "argosy group explain billing")
 final class ExplainGroupCommand extends OnCluster implements Callable<Integer> {
 
-    /** Between two looks. */
+    /** The default time between the two samples. */
     static final Duration MEASURED = Duration.ofSeconds(3);
 
     @Parameters(paramLabel = "GROUP", description = "Name of the consumer group")
@@ -70,7 +70,7 @@ final class ExplainGroupCommand extends OnCluster implements Callable<Integer> {
                     + " reach this age (default: 15m)")
     private Duration late = Duration.ofSeconds((long) Limit.GROUP_LAG_SECONDS.value());
 
-    /** One look at the group. */
+    /** One timestamped sample of the consumer group's statistics. */
     private record Look(long nanos, GroupSum seen) {}
 
     @Override
@@ -106,7 +106,10 @@ final class ExplainGroupCommand extends OnCluster implements Callable<Integer> {
         }
     }
 
-    /** Nothing for a user that may not describe the cluster. */
+    /**
+     * Returns the health issues about unread messages that the leader reports. Empty if the user may not describe the
+     * cluster.
+     */
     private static List<Trouble> toldByLeader(AdminClient admin, Group where) {
         return UnreadTroubles.of(CommandFailure.unless(CommandFailure::isRefused, () -> admin.describe(where)).stream()
                 .toList());
@@ -119,7 +122,7 @@ final class ExplainGroupCommand extends OnCluster implements Callable<Integer> {
         return new Look(System.nanoTime(), GroupSum.of(rows));
     }
 
-    /** See {@link GroupFacts#lateInSeconds}. */
+    /** Returns the predicted time until the lag reaches the limit. See {@link GroupFacts#lateInSeconds}. */
     static Optional<Duration> lateIn(GroupFacts facts, Duration limit) {
         return facts.lateInSeconds(limit.toMillis() / 1e3).stream()
                 .mapToObj(seconds -> Duration.ofSeconds((long) Math.ceil(seconds)))

@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy group forget}. */
+/** {@code argosy group forget}: deletes a consumer group's offsets for a topic that it no longer reads. */
 @Command(
         name = "forget",
         description = {

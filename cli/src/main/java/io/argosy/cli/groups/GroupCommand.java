@@ -24,7 +24,7 @@ import java.util.TreeMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Consumer groups. */
+/** {@code argosy group}: manages consumer groups, including their lag, settings and offsets. */
 @Command(
         name = "group",
         description = "Manages consumer groups: their lag, settings and offsets.",
@@ -46,7 +46,7 @@ import picocli.CommandLine.Parameters;
         footer = {"argosy group list", "argosy group describe billing"})
 public final class GroupCommand extends CommandGroup {
 
-    /** {@code argosy group describe}. */
+    /** {@code argosy group describe}: shows a consumer group's offsets and lag for each queue. */
     @Command(
             name = "describe",
             description = {
@@ -122,10 +122,7 @@ public final class GroupCommand extends CommandGroup {
                     + ", pending messages: " + filter.getMessages() + (filter.getMore() ? " or more" : "");
         }
 
-        /**
-         * Consumers that share a group share its messages: with different filters, each message needs one that wants
-         * it.
-         */
+        /** Describes the filters of each topic, and warns if the consumers of the group use different filters. */
         private static List<String> filterNotes(List<GroupFilter> filters) {
             Map<String, List<String>> byTopic = new TreeMap<>();
             filters.forEach(filter -> byTopic.computeIfAbsent(filter.getTopic(), topic -> new ArrayList<>())

@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The settings of a consumer group in the broker groups that answer. */
+/** The settings of one consumer group in each broker group that responded. */
 final class GroupPlaces {
-    /** Empty where there is no such consumer group. */
+    /** The settings by broker group. A value is empty if the consumer group does not exist there. */
     private final Map<Group, Optional<ConfigureGroupRequest>> settings = new LinkedHashMap<>();
 
     GroupPlaces(List<Part<Optional<ConfigureGroupRequest>>> parts) {
@@ -35,7 +35,7 @@ final class GroupPlaces {
         return List.copyOf(settings.keySet());
     }
 
-    /** Those that have the consumer group, or those that have not. */
+    /** Returns the broker groups in which the consumer group exists (true) or does not exist (false). */
     List<Group> having(boolean it) {
         return settings.keySet().stream()
                 .filter(where -> at(where).isPresent() == it)
@@ -46,7 +46,10 @@ final class GroupPlaces {
         return settings.getOrDefault(where, Optional.empty());
     }
 
-    /** The change for one broker group. Only one that says so creates a consumer group that none of them has. */
+    /**
+     * Builds the request for one broker group. If the consumer group exists nowhere, the request creates it only if the
+     * change asks for that.
+     */
     ConfigureGroupRequest request(Group where, ConfigureGroupRequest change, long nowMillis) {
         List<ConfigureGroupRequest> all =
                 settings.values().stream().flatMap(Optional::stream).toList();
@@ -55,7 +58,10 @@ final class GroupPlaces {
                 .build();
     }
 
-    /** In these broker groups; creates the consumer group in those that lack it, if another one has it. */
+    /**
+     * Applies the change in the given broker groups. Creates the consumer group where it is missing, if it exists in
+     * another broker group.
+     */
     List<Part<GroupSettingsInfo>> change(
             AdminClient admin, EachBrokerGroup each, List<Group> groups, ConfigureGroupRequest change) {
         long nowMillis = System.currentTimeMillis();

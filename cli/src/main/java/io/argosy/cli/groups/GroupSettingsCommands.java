@@ -27,7 +27,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy group create}, {@code alter}, {@code pause} and {@code resume}. */
+/**
+ * The commands that change a consumer group's settings: {@code argosy group create}, {@code alter}, {@code pause} and
+ * {@code resume}.
+ */
 final class GroupSettingsCommands {
 
     private static final Duration KEEP_FILTERS_DEFAULT = Duration.ofDays(1);
@@ -42,7 +45,7 @@ final class GroupSettingsCommands {
 
     private GroupSettingsCommands() {}
 
-    /** Changes the settings of one consumer group, and shows them. */
+    /** The base class of commands that change the settings of one consumer group and print the result. */
     private abstract static class Change extends OnEachGroup {
 
         @Parameters(paramLabel = "GROUP", description = "Name of the consumer group")
@@ -50,7 +53,7 @@ final class GroupSettingsCommands {
 
         private ConfigureGroupRequest request = ConfigureGroupRequest.getDefaultInstance();
 
-        /** What to change, as the words say. */
+        /** Builds the settings change from the command-line options. */
         abstract ConfigureGroupRequest.Builder request();
 
         @Override
@@ -77,7 +80,9 @@ final class GroupSettingsCommands {
                     .setName(name)
                     .setCreate(true)
                     .build())) {
-                each.doWithoutTheSilent(); // It has no settings, and there its first consumer creates it.
+                each
+                        .doWithoutTheSilent(); // There are no settings to copy, and the first consumer creates the
+                                               // group in an unreachable broker group.
             }
             if (request.hasAttempts() || request.hasDelays() || request.hasIfAllFail()) {
                 warnIfAttemptsEndBeforeBackoff(settings);
@@ -129,7 +134,7 @@ final class GroupSettingsCommands {
         }
     }
 
-    /** What create and alter have in common. */
+    /** The options shared by {@code group create} and {@code group alter}. */
     static final class Settings {
 
         @Option(
@@ -236,7 +241,7 @@ final class GroupSettingsCommands {
         }
     }
 
-    /** {@code argosy group create}. */
+    /** {@code argosy group create}: creates a consumer group with custom settings. */
     @Command(
             name = "create",
             description = {
@@ -258,7 +263,7 @@ final class GroupSettingsCommands {
         }
     }
 
-    /** {@code argosy group alter}. */
+    /** {@code argosy group alter}: changes the settings of a consumer group. */
     @Command(
             name = "alter",
             description = {
@@ -279,7 +284,7 @@ final class GroupSettingsCommands {
         }
     }
 
-    /** {@code argosy group pause}. */
+    /** {@code argosy group pause}: pauses delivery to a consumer group for a given time. */
     @Command(
             name = "pause",
             description = {
@@ -310,7 +315,7 @@ final class GroupSettingsCommands {
         }
     }
 
-    /** {@code argosy group resume}. */
+    /** {@code argosy group resume}: resumes delivery to a paused consumer group. */
     @Command(
             name = "resume",
             description = "Resumes delivery to a paused consumer group.",
@@ -322,7 +327,10 @@ final class GroupSettingsCommands {
         }
     }
 
-    /** Only if the group has a time of its own; replicas of earlier versions tell none. */
+    /**
+     * Describes how long filters are kept. Empty for the default, and for older brokers, which do not report the
+     * setting.
+     */
     private static String kept(GroupSettingsInfo settings) {
         Duration time = Duration.ofMillis(settings.getKeepFiltersMillis());
         return time.isZero() || time.equals(KEEP_FILTERS_DEFAULT) ? "" : ", filters kept for " + Durations.format(time);
@@ -337,7 +345,7 @@ final class GroupSettingsCommands {
                         + (fifo.equals(timeout) ? "" : " (" + Durations.format(fifo) + " for FIFO topics)");
     }
 
-    /** For people. */
+    /** Formats the settings for display. */
     static String text(GroupSettingsInfo settings) {
         String delays = settings.getDelaysMillisList().stream()
                 .map(millis -> Durations.format(millis))

@@ -33,7 +33,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code argosy group list}. */
+/** {@code argosy group list}: lists all consumer groups and their lag. */
 @Command(
         name = "list",
         description = {
@@ -49,9 +49,9 @@ import picocli.CommandLine.Option;
         footer = {"argosy group list", "argosy group list --sort lag --watch"})
 public final class ListGroupsCommand extends OnCluster implements Callable<Integer> {
 
-    /** What comes first, as it is typed. */
+    /** The values of {@code --sort}. */
     enum Order {
-        /** The largest one. */
+        /** Sorts by lag, largest first. */
         lag,
         name;
 
@@ -68,7 +68,7 @@ public final class ListGroupsCommand extends OnCluster implements Callable<Integ
         }
     }
 
-    /** A group in a broker group. */
+    /** Identifies a consumer group within one broker group. */
     private record Place(String brokerGroup, String name) {}
 
     @Mixin
@@ -99,7 +99,7 @@ public final class ListGroupsCommand extends OnCluster implements Callable<Integ
             description = "List the deleted consumer groups that can be restored, most recently deleted first")
     private boolean deleted;
 
-    /** Of the last look. */
+    /** The rows of the previous sample, from which rates are computed. */
     private Map<Place, GroupRow> before = Map.of();
 
     @Override
@@ -134,7 +134,7 @@ public final class ListGroupsCommand extends OnCluster implements Callable<Integ
             List<GroupRow> rows = rows(admin, brokerGroup.each(common::say));
             return () -> print(rows);
         }
-        // What is said beside the table would be drawn over.
+        // Append warnings to the table, because the next redraw would overwrite separate output.
         List<String> lines = new ArrayList<>();
         lines.add(0, Table.of(ListGroups.FIELDS, withoutInternal(rows(admin, brokerGroup.each(lines::add)))));
         return () -> screen.get().show(String.join(System.lineSeparator(), lines));
@@ -176,7 +176,7 @@ public final class ListGroupsCommand extends OnCluster implements Callable<Integ
                 .list("ConsumerGroup", common.output().isTable() ? withoutInternal(rows) : rows, ListGroups.FIELDS);
     }
 
-    /** A redrive keeps its offsets in an internal consumer group, whose lag would mislead the reader of a table. */
+    /** Removes the internal consumer groups that store redrive offsets, because their lag would mislead the reader. */
     private static List<GroupRow> withoutInternal(List<GroupRow> rows) {
         return rows.stream()
                 .filter(row -> !row.name().startsWith(ResourceNames.REDRIVE_PREFIX))

@@ -17,17 +17,20 @@ import java.time.ZoneId;
 import java.util.Comparator;
 import java.util.Optional;
 
-/** Consumer groups that an operator has paused: they get nothing, which must not look like an empty topic. */
+/**
+ * Checks whether a consumer group is paused, so that {@code argosy consume} can distinguish a pause from an empty
+ * topic.
+ */
 public final class PausedGroups {
 
-    /** For a question beside the command's own work. */
+    /** The timeout of the check. It is short, because the check is not the command's main task. */
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private PausedGroups() {}
 
     /**
-     * Says until when the group is paused; nothing if it is not, or if this cannot be known, as without the cluster
-     * secret. In several broker groups the longest pause counts.
+     * Returns a message that says until when the consumer group is paused, using the longest pause of all broker
+     * groups. Empty if it is not paused or the check fails, for example without admin credentials.
      */
     public static Optional<String> sentence(CommonOptions common, String name) {
         if (!common.isOperator()) {
@@ -52,7 +55,9 @@ public final class PausedGroups {
                             LocalDateTime.now(ZoneId.systemDefault()).toLocalDate(),
                             ZoneId.systemDefault()));
         } catch (CommandFailure | ArgosyException e) {
-            return Optional.empty(); // Consumers need neither the admin ports nor the right secret: it stays unknown.
+            return Optional
+                    .empty(); // Consuming works without the admin ports and the secret, so this failure is not an
+                              // error.
         }
     }
 

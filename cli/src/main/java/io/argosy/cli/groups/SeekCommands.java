@@ -26,12 +26,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy group seek} and {@code argosy group skip}. */
+/** The commands that reset a consumer group's offsets: {@code argosy group seek} and {@code argosy group skip}. */
 final class SeekCommands {
 
     private SeekCommands() {}
 
-    /** One of them. */
+    /** The mutually exclusive options that select the new offset. */
     static final class Where {
 
         @Option(
@@ -70,7 +70,7 @@ final class SeekCommands {
         }
     }
 
-    /** Moves one consumer group in one topic. */
+    /** The base class of commands that reset the offsets of one consumer group in one topic. */
     private abstract static class Move extends OnEachGroup {
 
         @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the consumer group")
@@ -84,7 +84,7 @@ final class SeekCommands {
 
         private SeekGroupRequest request = SeekGroupRequest.getDefaultInstance();
 
-        /** Where to, as the words say. */
+        /** Builds a request with the target position from the command-line options. */
         abstract SeekGroupRequest.Builder request();
 
         @Override
@@ -127,12 +127,13 @@ final class SeekCommands {
         private List<Group> places(AdminClient admin, EachBrokerGroup each) {
             List<Group> places = each.groupsWith(admin, topic);
             if (request.hasQueueId() || request.hasOffset()) {
-                // Each broker group has queues and offsets of the same numbers.
+                // Queue numbers and offsets are unique only within a broker group.
                 each.requireAll("may have the queue");
                 return List.of(AdminClient.theOnly(places));
             }
             if (admin.groups().size() > 1 && !dryRun) {
-                // Where it has not read yet, it would begin anywhere.
+                // Create the consumer group in the broker groups where it has not read yet, so that the reset applies
+                // there too.
                 GroupPlaces known = GroupPlaces.of(admin, each, places, group);
                 if (known.having(true).isEmpty()) {
                     known = GroupPlaces.of(admin, each, admin.groups(), group);
@@ -151,7 +152,11 @@ final class SeekCommands {
         }
     }
 
-    /** @param oneOfMany whether the topic is in several broker groups */
+    /**
+     * The table row of one queue.
+     *
+     * @param oneOfMany whether the topic spans several broker groups
+     */
     private record Row(SoughtQueue queue, String brokerGroup, boolean oneOfMany) {}
 
     private static final Fields<Row> FIELDS = new Fields<Row>()
@@ -163,7 +168,7 @@ final class SeekCommands {
             .json("brokerGroup", Row::brokerGroup)
             .column("BROKER GROUP", row -> row.oneOfMany ? row.brokerGroup : "", Look.SPARSE.leftOut(2));
 
-    /** {@code argosy group seek}. */
+    /** {@code argosy group seek}: resets a consumer group's offsets in a topic, backward or forward. */
     @Command(
             name = "seek",
             description = {
@@ -191,7 +196,7 @@ final class SeekCommands {
         }
     }
 
-    /** {@code argosy group skip}. */
+    /** {@code argosy group skip}: skips a consumer group's unread messages that are older than a given age. */
     @Command(
             name = "skip",
             description = "Makes a consumer group skip the unread messages of a topic that are older than a given age.",

@@ -14,7 +14,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy group undelete}. */
+/** {@code argosy group undelete}: restores a consumer group that was deleted in the last 24 hours. */
 @Command(
         name = "undelete",
         description = {

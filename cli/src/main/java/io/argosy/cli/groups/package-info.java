@@ -1,4 +1,4 @@
-/** {@code argosy group}: consumer groups, what they have read and what holds them up. */
+/** The {@code argosy group} commands, which show and change consumer groups' settings, offsets and lag. */
 @NullMarked
 package io.argosy.cli.groups;
 

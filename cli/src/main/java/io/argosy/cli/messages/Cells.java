@@ -12,19 +12,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The cells of one row of a table, as spreadsheets write them (RFC 4180): between quotes a cell may have the separator
- * and line breaks, and two quotes stand for one. Blanks around such quotes do not count. A quote within a cell without
- * them is a character like others.
+ * Parses one CSV row into cells (RFC 4180). A quoted cell may contain separators and line breaks, and two quotes stand
+ * for one. Spaces around a quoted cell are ignored. A quote inside an unquoted cell is an ordinary character.
  */
 final class Cells {
 
-    /** What spreadsheets put between cells. */
+    /** The supported cell separators: comma, semicolon and tab. */
     static final String SEPARATORS = ",;\t";
 
-    /** For a row whose last cell is like the others. */
+    /** The value of {@code rest} if no cell takes the rest of the line. */
     static final int NO_REST = -1;
 
-    /** As many columns as a spreadsheet has. */
+    /** The maximum number of cells in a row, which is the column limit of spreadsheets. */
     private static final int COUNT_MAX = 16_384;
 
     private static final byte QUOTE = '"';
@@ -37,12 +36,16 @@ final class Cells {
     private boolean skipsBlanks;
     private Optional<String> problem = Optional.empty();
 
-    /** @param rest index of the cell that takes the rest of the line as it stands, unless it is between quotes */
+    /**
+     * Creates a parser for a known separator.
+     *
+     * @param rest the index of the cell that takes the rest of the line verbatim, unless that cell is quoted
+     */
     Cells(char separator, int rest) {
         this(String.valueOf(separator), rest);
     }
 
-    /** For a row whose separator is not known yet: it tells where the row ends. */
+    /** Creates a parser that accepts any separator, to find the end of a row before the separator is known. */
     Cells() {
         this(SEPARATORS, NO_REST);
     }
@@ -52,13 +55,13 @@ final class Cells {
         this.rest = rest;
     }
 
-    /** For a table that was typed with a blank after each separator; before {@link #add}. */
+    /** Sets whether spaces after a separator are skipped. Must be called before {@link #add}. */
     Cells skippingBlanks(boolean skips) {
         skipsBlanks = skips;
         return this;
     }
 
-    /** The whole row; or its first line, and while it {@link #isOpen} each next one. */
+    /** Parses a whole row or its first line. While {@link #isOpen} is true, call this again with the next line. */
     Cells add(byte[] line) {
         if (open) {
             quoted.write('\n');
@@ -73,7 +76,7 @@ final class Cells {
         return this;
     }
 
-    /** Returns where it ends: at a separator, or with the line. */
+    /** Parses one cell, and returns the position of the following separator or of the end of the line. */
     private int cell(byte[] line, int from) {
         boolean goesOn = open;
         int first = afterBlanks(line, from);
@@ -99,7 +102,7 @@ final class Cells {
         return end;
     }
 
-    /** Reads from within quotes to after the closing one, or to the end of the line. */
+    /** Reads quoted text, and returns the position after the closing quote or the end of the line. */
     private int unquote(byte[] line, int from) {
         int at = from;
         while (true) {
@@ -114,7 +117,7 @@ final class Cells {
         }
     }
 
-    /** The length of the line if none of them is there. */
+    /** Returns the position of the first of the given characters, or the line's length if none occurs. */
     private static int indexOf(byte[] line, String anyOf, int from) {
         int at = from;
         while (at < line.length && anyOf.indexOf(line[at]) < 0) {
@@ -131,22 +134,26 @@ final class Cells {
         return at;
     }
 
-    /** Whether a cell goes on in the next line. */
+    /** Returns whether a quoted cell continues on the next line. */
     boolean isOpen() {
         return open;
     }
 
-    /** Without one that {@link #isOpen}, or has a {@link #problem}. */
+    /** Returns the complete cells, excluding an unclosed or malformed cell. */
     List<byte[]> ended() {
         return done;
     }
 
-    /** Why the row cannot be read; empty if it can. */
+    /** Returns why the row is malformed, or empty if it is valid. */
     Optional<String> problem() {
         return open ? Optional.of("the opening quote of cell " + (done.size() + 1) + " is not closed") : problem;
     }
 
-    /** @throws CommandFailure if there is a {@link #problem} */
+    /**
+     * Returns all cells of the row.
+     *
+     * @throws CommandFailure if the row is malformed
+     */
     List<byte[]> values() {
         problem().ifPresent(why -> {
             throw CommandFailure.usage(why);
@@ -159,8 +166,10 @@ final class Cells {
     }
 
     /**
-     * @param what it is, for the refusal
-     * @throws CommandFailure if it has another encoding: its letters would be lost
+     * Decodes a cell as UTF-8.
+     *
+     * @param what the field's name, for the error message
+     * @throws CommandFailure if the cell is not valid UTF-8
      */
     static String text(byte[] cell, String what) {
         try {

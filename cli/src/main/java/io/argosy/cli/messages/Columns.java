@@ -15,17 +15,17 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** {@code --columns}: a table whose titles say which cell of a row is what. */
+/** The input format of {@code produce --columns}: a CSV file whose header row maps columns to message fields. */
 final class Columns implements LineFormat {
 
-    /** Before the titles may stand a heading, or a note for spreadsheets. */
+    /** The maximum number of lines before the header row, such as a title or a spreadsheet directive. */
     private static final int LINES_BEFORE_MAX = 20;
 
     private static final int SHOWN_CHARACTERS_MAX = 200;
 
     private static final Pattern BLANKS = Pattern.compile("[\\s\\p{Z}\\uFEFF]+");
 
-    /** Of a message, as {@code --columns} calls them. */
+    /** The message fields that {@code --columns} can map to a column. */
     enum Part {
         KEY,
         GROUP,
@@ -59,9 +59,9 @@ final class Columns implements LineFormat {
     }
 
     /**
-     * The title of each part, from such as {@code key=id,body=what}.
+     * Parses the option, such as {@code key=id,body=item}, into the column header of each message field.
      *
-     * @throws CommandFailure if it is something else
+     * @throws CommandFailure if the option is invalid
      */
     static Map<Part, String> wanted(String option) {
         Map<Part, String> wanted = new EnumMap<>(Part.class);
@@ -69,7 +69,7 @@ final class Columns implements LineFormat {
                 + "': use FIELD=HEADER pairs, such as key=id,body=item. The field 'body' is required. The"
                 + " fields 'key', 'tag' and 'group' (the message group) are optional. Each field may appear"
                 + " at most once";
-        // A title may have commas.
+        // A header may contain commas.
         for (String pair : option.split(",(?= *\\w+ *=)", -1)) {
             String[] sides = pair.split("=", 2);
             Optional<Part> part = Stream.of(Part.values())
@@ -83,7 +83,7 @@ final class Columns implements LineFormat {
         return wanted;
     }
 
-    /** As titles are compared: people do not see blanks around them, and do not mind capitals. */
+    /** Normalizes a header for comparison: ignores case and extra whitespace. */
     private static String title(String text) {
         return BLANKS.matcher(text).replaceAll(" ").strip().toLowerCase(Locale.ROOT);
     }
@@ -93,9 +93,9 @@ final class Columns implements LineFormat {
     }
 
     /**
-     * Reads up to the first row that has all the titles, which also tells the separator.
+     * Reads up to the first row that contains all wanted headers, and detects the separator from that row.
      *
-     * @throws CommandFailure if there is none
+     * @throws CommandFailure if there is no such row
      */
     static Columns find(LineSource lines, Map<Part, String> wanted) {
         Optional<String> first = Optional.empty();
@@ -124,7 +124,7 @@ final class Columns implements LineFormat {
                 + ControlCharacters.shown(text.substring(0, Math.min(text.length(), SHOWN_CHARACTERS_MAX)));
     }
 
-    /** A title may have a line break. */
+    /** Reads the rest of a row, because a quoted header may contain line breaks. */
     private static Line whole(LineSource lines, Line line) throws IOException {
         Cells cells = new Cells().add(line.bytes());
         return cells.isOpen() ? Rows.whole(lines, line, cells) : line;
@@ -145,7 +145,7 @@ final class Columns implements LineFormat {
         return Optional.empty();
     }
 
-    /** Where the titles stand, from 1. */
+    /** Returns the 1-based line number of the header row. */
     long titleLine() {
         return titleLine;
     }
@@ -168,7 +168,7 @@ final class Columns implements LineFormat {
                     + ", but line " + titleLine + " has " + count + (count == 1 ? " header" : " headers")
                     + (cells.size() > count ? "; a cell that contains the separator must be quoted" : ""));
         }
-        // As where files were joined. In a single column it may be meant.
+        // Concatenated files repeat the header row. With a single column, the same text may be real data.
         if (count > 1
                 && titles(cells.subList(0, 1)).equals(titles.subList(0, 1))
                 && titles(cells.subList(0, count)).equals(titles)) {
@@ -182,7 +182,7 @@ final class Columns implements LineFormat {
         return message;
     }
 
-    /** Empty if the part has no column, or its cell is empty. */
+    /** Returns the field's value, or empty if the field has no column or its cell is empty. */
     private Optional<String> cell(List<byte[]> cells, Part part) {
         return Optional.ofNullable(places.get(part))
                 .map(place -> Cells.text(cells.get(place), part.word()))

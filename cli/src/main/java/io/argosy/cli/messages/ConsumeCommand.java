@@ -29,7 +29,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy consume}. */
+/**
+ * {@code argosy consume}: prints the messages of a topic, either as a member of a consumer group or by reading the
+ * queues directly.
+ */
 @Command(
         name = "consume",
         description = {
@@ -48,19 +51,22 @@ import picocli.CommandLine.Parameters;
         })
 public final class ConsumeCommand extends OnCluster implements Callable<Integer> {
 
-    /** After a longer silence admin ports are not asked again whether the group is paused. */
+    /** If a pause check takes longer than this, the command stops checking whether the consumer group is paused. */
     private static final long PAUSE_ANSWER_NANOS = Duration.ofSeconds(3).toNanos();
 
-    /** Messages taken for a group at once. Few, since those that cannot be printed go back. */
+    /**
+     * The maximum batch size when receiving for a consumer group. It is small, because unprinted messages must be
+     * returned.
+     */
     private static final int RECEIVE_MAX = 32;
 
     private static final int RECEIVE_MAX_QUIET = 256;
-    /** How long one call waits for a message; then it is asked again, or it was long enough. */
+    /** The maximum long-poll time of one request. */
     private static final Duration AWAIT_MAX = Duration.ofSeconds(10);
-    /** How long a call waits where the next message may be the last one. */
+    /** The long-poll time with {@code --until-end}. */
     private static final Duration AWAIT_AT_END = Duration.ofMillis(500);
 
-    /** How long a call waits at one broker group while others may have messages. */
+    /** The long-poll time at one broker group if other broker groups may have messages. */
     private static final Duration AWAIT_OF_SEVERAL = Duration.ofSeconds(1);
 
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
@@ -128,10 +134,10 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
 
     private long consumed;
     private long lastMessageNanos;
-    /** While admin ports are silent, consuming goes on without asking them for a pause. */
+    /** False after a pause check was too slow. Consuming then continues without pause checks. */
     private boolean answersOfPause = true;
 
-    /** As it was when nothing came: until when the group is paused; empty if it is not. */
+    /** The pause notice from the latest check, or empty if the consumer group was not paused. */
     private Optional<String> pause = Optional.empty();
 
     @Override
@@ -179,17 +185,18 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
         return ExitCodes.PARTIAL;
     }
 
-    /** Where messages go. */
+    /** The destination of received messages. */
     private interface MessageSink {
-        /** @return false if it takes nothing more */
+        /** Writes a message, and returns false if the output accepts no more. */
         boolean take(ReceivedMessage message);
     }
 
-    // --- for a group
+    // --- consuming with a consumer group
 
     private void receive(ClusterClient client, String name, MessageSink sink) {
         List<QueueRef> queues = client.ask(asked -> asked.queues(topic));
-        // A receive would wait for a topic that its first message creates; a mistyped name would wait for ever.
+        // Check that the topic exists. A receive waits for the topic to be auto-created, so a mistyped name would block
+        // forever.
         long unused = client.ask(asked -> QueueReading.firstOffset(asked, queues.get(0)));
         long brokerGroups = QueueReading.brokerGroups(client, topic);
         Duration await = brokerGroups > 1 && await().compareTo(AWAIT_OF_SEVERAL) > 0 ? AWAIT_OF_SEVERAL : await();
@@ -199,7 +206,7 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
                         .build();
                 TakenMessages taken = new TakenMessages(consumer);
                 OrderlyStop stop = new OrderlyStop()) {
-            // Few at first: after "| head" has seen enough, little has to go back.
+            // Start with small batches, so that few messages must be returned if "| head" closes the pipe.
             int batch = 1;
             int emptyInARow = 0;
             while (consumed < count && !stop.isWanted()) {
@@ -207,7 +214,7 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
                 batch = Math.min(batch * 2, quiet ? RECEIVE_MAX_QUIET : RECEIVE_MAX);
                 List<ReceivedMessage> messages = receive(client, consumer, wanted, await, stop);
                 if (messages.isEmpty()) {
-                    // Each answer is that of one broker group: the others may have something.
+                    // An empty response covers only one broker group; the others may still have messages.
                     boolean nothing = ++emptyInARow >= brokerGroups;
                     boolean ends = nothing && (untilEnd || isIdle());
                     if (emptyInARow == brokerGroups || ends) {
@@ -236,7 +243,7 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
         }
     }
 
-    /** Else a topic whose messages are held back looks like an empty one. */
+    /** Tells the user if the consumer group is paused, because the topic would otherwise look empty. */
     private void tellOfPause(String name) {
         if (!answersOfPause) {
             return;
@@ -268,7 +275,7 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
                 : Filter.tags(tags.get(0), tags.subList(1, tags.size()).toArray(String[]::new));
     }
 
-    // --- without a group
+    // --- reading without a consumer group
 
     private void read(ClusterClient client, QueueReading.Start start, MessageSink sink) {
         try (QueueReading reading = new QueueReading(client, topic, Set.copyOf(tags), start, queue)) {
@@ -284,7 +291,8 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
                 for (ReceivedMessage message : messages.get()) {
                     if (consumed < count && !sink.take(message)) {
                         if (common.isPiped()) {
-                            return; // The reader of the output has had enough. No message was taken from a group.
+                            return; // The pipe's reader has exited. That is no error, because no message was
+                                    // acknowledged.
                         }
                         throw outputLost(Words.format(" after %,d messages", consumed));
                     }
@@ -294,7 +302,10 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
         }
     }
 
-    /** A slow cluster must not look like an empty topic. */
+    /**
+     * Returns whether all queues are fully read. Fails if messages remain but do not arrive in time, so that a slow
+     * cluster does not look like an empty topic.
+     */
     private boolean isOver(QueueReading reading) {
         if (reading.isAtEnd()) {
             return true;
@@ -308,9 +319,11 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
                 + "; check 'argosy cluster status', or use a longer --timeout");
     }
 
-    // --- when to stop
+    // --- stop conditions
 
-    /** Scripts from before there was --idle say --timeout. */
+    /**
+     * Returns the idle timeout. Falls back to {@code --timeout}, which older scripts pass instead of {@code --idle}.
+     */
     private Optional<Duration> idle() {
         if (idle != null) {
             return Optional.of(idle);
@@ -318,7 +331,10 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
         return untilEnd ? Optional.empty() : common.givenTimeout();
     }
 
-    /** What such scripts say is short, and no time for a cluster to answer. */
+    /**
+     * Returns the request timeout. Ignores {@code --timeout} if it serves as the idle timeout, which may be too short
+     * for a request.
+     */
     private Duration patience() {
         boolean timeoutIsIdle = idle == null && !untilEnd;
         return timeoutIsIdle ? ClusterAccess.TIMEOUT_DEFAULT : common.timeout();

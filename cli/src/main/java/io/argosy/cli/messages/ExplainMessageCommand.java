@@ -15,7 +15,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy message explain}. */
+/**
+ * {@code argosy message explain}: traces a message from its send through each delivery, failure and acknowledgement.
+ */
 @Command(
         name = "explain",
         description = {

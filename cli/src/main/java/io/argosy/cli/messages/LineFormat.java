@@ -20,39 +20,39 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** How a line of a file becomes a message. */
+/** Converts the lines of an input file into messages, for {@code argosy produce --file}. */
 interface LineFormat {
 
     /**
-     * Puts what the line says into a message of the topic.
+     * Parses a line into a message for the topic.
      *
-     * @throws CommandFailure if the line does not have the format
+     * @throws CommandFailure if the line does not match the format
      */
     Message.Builder read(String topic, byte[] line);
 
-    /** What {@link #read} gets, after so many lines. */
+    /** Skips the given number of lines, and returns the remaining input for {@link #read}. */
     default ManySends.Bodies begin(LineSource lines, long skipLines) throws IOException {
         lines.skip(skipLines);
         return lines::next;
     }
 
-    /** Whether a line that {@link #read} has taken may be meant otherwise: as a row with more columns. */
+    /** Returns whether the line's last field absorbed text that looks like additional CSV columns. */
     default boolean takesSeveralCells(byte[] line) {
         return false;
     }
 
-    /** More can be no message in this format. */
+    /** Returns the maximum length of a line that can hold a valid message in this format. */
     default int lineBytesMax() {
         return LineSource.LINE_BYTES_MAX;
     }
 
-    /** The line is the body. */
+    /** The default format, in which the whole line is the message body. */
     LineFormat PLAIN = Message::builder;
 
     /**
-     * {@code --format}, as people write it.
+     * Parses the value of {@code --format}.
      *
-     * @throws CommandFailure if it is none
+     * @throws CommandFailure if the value is invalid
      */
     static LineFormat of(String text) {
         if (text.toLowerCase(Locale.ROOT).matches("jsonl?")) {
@@ -67,9 +67,10 @@ interface LineFormat {
     }
 
     /**
-     * Such as {@code %k %v}: each field ends where the text after it begins.
+     * A format given as a template, such as {@code %k %v}. Each field ends at the literal text that follows it.
      *
-     * @param separator if that text is always the same one of {@link Cells#SEPARATORS}: then lines are rows of a table
+     * @param separator present if all fields are delimited by the same one of {@link Cells#SEPARATORS}; lines are then
+     *     parsed as CSV
      */
     record Fields(List<Field> fields, Optional<Character> separator) implements LineFormat {
 
@@ -83,7 +84,11 @@ interface LineFormat {
             }
         }
 
-        /** @param end the text after the field; empty after the last one, which takes the rest of the line */
+        /**
+         * One field of the template.
+         *
+         * @param end the delimiter after the field; empty for the last field, which takes the rest of the line
+         */
         @SuppressWarnings("ArrayRecordComponent") // read only, never compared
         private record Field(Part part, byte[] end) {}
 
@@ -91,7 +96,7 @@ interface LineFormat {
             List<Field> fields = new ArrayList<>();
             ByteArrayOutputStream between = new ByteArrayOutputStream();
             Part part = null;
-            // Formats of other tools say where a line ends; here each line is one message.
+            // Accept a trailing \n, as in other tools' formats. Here each line is always one message.
             String format = text.endsWith("\\n") ? text.substring(0, text.length() - 2) : text;
             int at = 0;
             while (at < format.length()) {
@@ -160,7 +165,10 @@ interface LineFormat {
             return separator.isPresent() ? new Rows(lines, separator.get(), fields.size() - 1) : lines::next;
         }
 
-        /** Rows with semicolons would be cut at the comma of a price, without a failure. */
+        /**
+         * Rejects a file that uses another separator. A semicolon-separated row would otherwise be split silently at a
+         * decimal comma.
+         */
         private void refuseOtherSeparator(Line titles, Line row) {
             char own = separator.orElseThrow();
             String above = new String(titles.bytes(), UTF_8);
@@ -210,7 +218,8 @@ interface LineFormat {
         }
 
         /**
-         * Whether the last field has taken what a spreadsheet would show as several cells. JSON has commas of its own.
+         * Returns whether the last field contains further CSV cells. A JSON value does not count, because it contains
+         * its own commas.
          */
         @Override
         public boolean takesSeveralCells(byte[] row) {
@@ -218,7 +227,7 @@ interface LineFormat {
                 return false;
             }
             Cells all = new Cells(separator.get(), Cells.NO_REST).add(row);
-            // One of the further cells may have a line break.
+            // One of the extra cells may contain a line break.
             boolean hasMore = all.isOpen()
                     ? all.ended().size() >= fields.size()
                     : all.problem().isEmpty() && all.ended().size() > fields.size();
@@ -230,7 +239,7 @@ interface LineFormat {
             return !isJson && cells(row).size() == fields.size();
         }
 
-        /** Fewer than there are fields if the text after one is missing. */
+        /** Splits the line at the fields' delimiters. Returns fewer values than fields if a delimiter is missing. */
         private List<byte[]> cut(byte[] line) {
             List<byte[]> values = new ArrayList<>();
             int from = 0;
@@ -255,16 +264,16 @@ interface LineFormat {
         }
     }
 
-    /** As {@code argosy consume -o jsonl} prints messages. */
+    /** The JSON Lines format that {@code argosy consume -o jsonl} prints. */
     final class Json implements LineFormat {
 
         private static final ObjectMapper JSON =
                 new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
-        /** What JSON makes of a control character, which is one byte of a body. */
+        /** The maximum length of one body byte after JSON escaping. */
         private static final int ESCAPED_BYTES_MAX = 6;
 
-        /** For all that is no body. */
+        /** The space allowed for all fields other than the body. */
         private static final int OTHER_BYTES_MAX = 1 << 20;
 
         @Override
@@ -285,7 +294,7 @@ interface LineFormat {
             };
         }
 
-        /** After blanks; negative if there is none. */
+        /** Returns the first character that is not a space or tab, or -1 if there is none. */
         private static int firstCharacter(byte[] line) {
             for (byte each : line) {
                 if (each != ' ' && each != '\t') {
@@ -324,7 +333,7 @@ interface LineFormat {
             }
             message.keys(keys.toArray(String[]::new));
             for (Map.Entry<String, JsonNode> property : read.path("properties").properties()) {
-                // A dead letter that is sent again is a new message, whose origin servers would refuse to be told.
+                // A resent dead-letter message is a new message, and brokers reject origin properties set by a client.
                 if (!LetterProperties.ORIGIN.contains(property.getKey())) {
                     value(property.getValue(), "property " + property.getKey())
                             .ifPresent(value -> message.property(property.getKey(), value));
@@ -335,7 +344,7 @@ interface LineFormat {
             return message;
         }
 
-        /** A number counts as its text; empty if there is nothing. */
+        /** Returns a scalar value as text, or empty if the value is missing or null. */
         private static Optional<String> value(JsonNode node, String what) {
             CommandFailure.usageIf(node.isContainerNode(), "the line's " + what + " is not a string");
             return node.isMissingNode() || node.isNull() ? Optional.empty() : Optional.of(node.asText());

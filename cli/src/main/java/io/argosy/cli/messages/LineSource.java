@@ -12,23 +12,23 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Lines of a file or of the standard input, as the bytes that they are: what they mean is up to the readers of the
- * messages. Lines end with LF, CR LF or CR. The mark that editors put before UTF-8 is no part of the first line.
+ * Reads the lines of a file or of standard input as raw bytes, without decoding them. Lines end with LF, CR LF or CR. A
+ * leading UTF-8 byte order mark is skipped.
  */
 final class LineSource implements AutoCloseable {
 
-    /** As much as a message may have. */
+    /** The default maximum line length, which equals the maximum message body size. */
     static final int LINE_BYTES_MAX = 4 << 20;
 
     private static final int END = -1;
 
     /**
-     * What becomes a message.
+     * The input for one message.
      *
-     * @param number from 1
-     * @param lastNumber another one if it is a row of a table that has several lines
-     * @param bytes without what ends the line; only the first ones if it is too long
-     * @param sizeBytes of the whole line
+     * @param number the 1-based line number
+     * @param lastNumber the number of the last line, which differs for a CSV row that spans several lines
+     * @param bytes the content without the line terminator, truncated if the line is too long
+     * @param sizeBytes the length of the line before truncation
      */
     @SuppressWarnings("ArrayRecordComponent") // read only, never compared
     record Line(long number, long lastNumber, byte[] bytes, long sizeBytes) {
@@ -50,9 +50,12 @@ final class LineSource implements AutoCloseable {
     private int to;
     private long number;
     private long emptyLines;
-    /** Was looked at, and is still to come. */
+    /** The line that was peeked at and not yet consumed. */
     private Optional<Line> again = Optional.empty();
-    /** After a CR that ended a line: a LF belongs to it, but to wait for it would hold up the line. */
+    /**
+     * Whether the last line ended with CR. A following LF is skipped on the next read, because waiting for it would
+     * delay the line.
+     */
     private boolean skipLineFeed;
 
     private LineSource(InputStream in, String name, int lineBytesMax) {
@@ -62,9 +65,11 @@ final class LineSource implements AutoCloseable {
     }
 
     /**
-     * @param file {@code -} for the standard input
-     * @param lineBytesMax a longer line is read over without being kept
-     * @throws CommandFailure if it cannot be opened, or if it is text in an encoding that has no lines of bytes
+     * Opens a file for reading.
+     *
+     * @param file the file, or {@code -} for standard input
+     * @param lineBytesMax the length at which lines are truncated
+     * @throws CommandFailure if the file cannot be opened or is UTF-16
      */
     static LineSource open(Path file, int lineBytesMax) {
         boolean standardInput = file.toString().equals("-");
@@ -80,14 +85,21 @@ final class LineSource implements AutoCloseable {
         }
     }
 
-    /** @param name for messages */
+    /**
+     * Reads lines from a stream.
+     *
+     * @param name the input's name in error messages
+     */
     static LineSource of(InputStream in, String name, int lineBytesMax) throws IOException {
         LineSource source = new LineSource(in, name, lineBytesMax);
         source.begin();
         return source;
     }
 
-    /** Looks at the first bytes; more than one read waits for them only if the first ones could belong to a mark. */
+    /**
+     * Skips a UTF-8 byte order mark and rejects UTF-16. Waits for more input only if the first bytes could begin a byte
+     * order mark.
+     */
     private void begin() throws IOException {
         to = Math.max(0, in.read(buffer));
         while (to > 0 && to < 3 && (buffer[0] & 0xFF) >= 0xEF) {
@@ -115,7 +127,7 @@ final class LineSource implements AutoCloseable {
         return true;
     }
 
-    /** Without a mark: every other byte is zero, as in Latin text. */
+    /** Detects UTF-16 without a byte order mark: in Latin text, every second byte is zero. */
     private boolean looksLikeUtf16() {
         if (to < 4) {
             return false;
@@ -126,9 +138,9 @@ final class LineSource implements AutoCloseable {
     }
 
     /**
-     * The next line that is not empty; nothing at the end.
+     * Returns the next non-empty line, or empty at the end of the input.
      *
-     * @throws IOException if the input breaks off; its text names the line
+     * @throws IOException if reading fails; the message contains the line number
      */
     Optional<Line> next() throws IOException {
         Optional<Line> line = nextOrEmpty();
@@ -139,7 +151,7 @@ final class LineSource implements AutoCloseable {
         return line;
     }
 
-    /** As {@link #next}, but it may be an empty line. */
+    /** Like {@link #next}, but also returns empty lines. */
     Optional<Line> nextOrEmpty() throws IOException {
         try {
             return again.isPresent() ? takeAgain() : read();
@@ -149,7 +161,7 @@ final class LineSource implements AutoCloseable {
         }
     }
 
-    /** What {@link #nextOrEmpty} will return next. */
+    /** Returns the line that {@link #nextOrEmpty} will return next, without consuming it. */
     Optional<Line> coming() throws IOException {
         again = nextOrEmpty();
         return again;
@@ -165,12 +177,16 @@ final class LineSource implements AutoCloseable {
         emptyLines++;
     }
 
-    /** Lines that were left out because they have nothing. */
+    /** Returns the number of empty lines that were skipped. */
     long emptyLines() {
         return emptyLines;
     }
 
-    /** @throws CommandFailure if there are fewer */
+    /**
+     * Skips the input up to and including the given line number.
+     *
+     * @throws CommandFailure if the input has fewer lines
+     */
     void skip(long lines) throws IOException {
         again = again.filter(line -> line.number() > lines);
         while (number < lines) {

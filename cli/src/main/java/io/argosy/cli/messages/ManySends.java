@@ -31,23 +31,23 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends many messages without waiting for each, and keeps the account: how many were acknowledged, and from which line
- * on the rest can be sent later. One thread sends; a stop may come from another one.
+ * Sends many messages asynchronously, and tracks how many were acknowledged and at which line an interrupted import can
+ * resume. One thread sends; another thread may call {@link #stop}.
  */
 final class ManySends {
 
-    /** After so many failures the rest is not tried. */
+    /** The number of failed messages after which sending stops. */
     private static final int FAILURES_MAX = 1000;
 
-    /** So many groups of failed lines are told to people. */
+    /** The maximum number of ranges of failed lines in the text report. */
     private static final int RANGES_SHOWN = 20;
 
-    /** How long a stop waits for answers to what was sent. */
+    /** How long {@link #stop} waits for the responses to in-flight sends. */
     private static final long STOP_SECONDS = 5;
 
-    /** What to send, one after the other. */
+    /** The source of the lines to send. */
     interface Bodies {
-        /** Nothing at the end. */
+        /** Returns the next line, or empty at the end of the input. */
         Optional<Line> next() throws IOException;
     }
 
@@ -56,29 +56,33 @@ final class ManySends {
     private final LongAdder acknowledged = new LongAdder();
     private final LongAdder failed = new LongAdder();
     private final AtomicReference<@Nullable Failure> firstFailure = new AtomicReference<>();
-    /** At most those of {@link #FAILURES_MAX} and of what was under way then. */
+    /** The numbers of the failed lines. Bounded by {@link #FAILURES_MAX} plus the sends in flight at that point. */
     private final NavigableSet<Long> failedLines = new ConcurrentSkipListSet<>();
 
     private final boolean numbered;
 
     private volatile long sent;
-    /** The last one of which a message was made. */
+    /** The number of the last input line that was processed. */
     private volatile long lastLine;
 
     private volatile boolean stopped;
-    /** Why not everything was read; empty if it was. */
+    /** Why sending stopped before the end of the input, or empty if it did not. */
     private String endedEarly = "";
 
-    /** @param numbered whether messages are lines of a file */
+    /**
+     * Creates a sender.
+     *
+     * @param numbered whether the messages come from a file, so that reports include line numbers
+     */
     ManySends(boolean numbered, long linesSkipped) {
         this.numbered = numbered;
         this.lastLine = linesSkipped;
     }
 
     /**
-     * Returns once everything that was sent is acknowledged or has failed.
+     * Sends all lines, and returns once every send has been acknowledged or has failed.
      *
-     * @param pace waits until so many may have been sent
+     * @param pace the rate limiter, called before each send with the number of messages sent so far
      */
     void send(
             Producer producer,
@@ -122,12 +126,16 @@ final class ManySends {
         try {
             message = message(messages, line);
         } catch (CommandFailure e) {
-            return CompletableFuture.failedFuture(e); // Only this line is no message.
+            return CompletableFuture.failedFuture(e); // An invalid line fails only its own message.
         }
         return producer.sendAsync(message);
     }
 
-    /** @throws CommandFailure if the line is no message */
+    /**
+     * Converts a line into a message.
+     *
+     * @throws CommandFailure if the line is too long or invalid
+     */
     static Message message(Function<byte[], Message> messages, Line line) {
         if (line.isTooLong()) {
             throw CommandFailure.usage("the line has " + Words.number(line.sizeBytes())
@@ -147,7 +155,7 @@ final class ManySends {
                 failure, (first, other) -> first == null || other.ordinal() < first.ordinal() ? other : first);
     }
 
-    /** Whether any other message would fail too, after as long a time. */
+    /** Returns whether the send failed because the cluster is unavailable, so that further sends would time out too. */
     private static boolean isOutage(CompletableFuture<SendReceipt> failed) {
         return failed.handle((receipt, failure) -> cause(failure) instanceof ArgosyException known && known.retryable())
                 .getNow(false);
@@ -157,7 +165,7 @@ final class ManySends {
         return acknowledged.sum();
     }
 
-    /** Why the first message failed, if a server or the client said it. */
+    /** Returns the error of the first failed message, if it came from the broker or the client library. */
     Optional<ArgosyException> firstFailure() {
         Failure first = firstFailure.get();
         return first != null && first.cause() instanceof ArgosyException known ? Optional.of(known) : Optional.empty();
@@ -170,7 +178,7 @@ final class ManySends {
         return acknowledged() == 0 ? ExitCodes.FAILED : ExitCodes.PARTIAL;
     }
 
-    /** What was not done, and how to do it; empty if all was. */
+    /** Describes the unsent messages and how to resend them. Empty if all messages were sent. */
     Optional<String> problem() {
         Failure first = firstFailure.get();
         if (first == null && endedEarly.isEmpty()) {
@@ -200,7 +208,7 @@ final class ManySends {
                 : String.join(", ", lines.subList(0, RANGES_SHOWN)) + " and others, which -o json lists";
     }
 
-    /** Lines that follow each other are one, such as {@code 3-7}. */
+    /** Merges consecutive line numbers into ranges, such as {@code 3-7}. */
     static List<String> ranges(NavigableSet<Long> lines) {
         List<String> ranges = new ArrayList<>();
         for (Iterator<Long> next = lines.iterator(); next.hasNext(); ) {
@@ -214,18 +222,18 @@ final class ManySends {
         return ranges;
     }
 
-    /** Whether the process was told to end meanwhile; the stop says how far it came. */
+    /** Returns whether {@link #stop} was called, which then reports the progress. */
     boolean isStopped() {
         return stopped;
     }
 
-    /** Ends the sending from another thread, and says how far it came. */
+    /** Stops the sending from another thread, and returns a progress report. */
     String stop(Producer producer) {
         stopped = true;
         try {
             CompletableFuture.runAsync(producer::flush).get(STOP_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            // What is not known then is told as such.
+            // The report lists the unfinished sends as having an unknown outcome.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -27,7 +27,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Single messages. */
+/** {@code argosy message}: finds and traces stored messages. */
 @Command(
         name = "message",
         description = "Finds and traces messages.",
@@ -40,7 +40,7 @@ import picocli.CommandLine.Parameters;
         footer = {"argosy message query --key order-13", "argosy message list orders"})
 public final class MessageCommand extends CommandGroup {
 
-    /** {@code argosy message get}. */
+    /** {@code argosy message get}: shows a message by its ID. */
     @Command(
             name = "get",
             description = {
@@ -50,7 +50,10 @@ public final class MessageCommand extends CommandGroup {
             footer = "argosy message get 01F2A4C6E8001A2B3C0A1B2C3D00000001")
     static final class Get extends OnCluster implements Runnable {
 
-        /** As its topic has it; then as it waits, or as a dead letter. */
+        /**
+         * The order of preference among copies of a message: the copy in its queue, then the pending copy, then a
+         * dead-letter copy.
+         */
         private static final Comparator<ShownMessage> BEST = Comparator.comparing(ShownMessage::isLetter)
                 .thenComparing(message -> !message.isInQueue())
                 .thenComparing(ShownMessage::storedAt, Comparator.reverseOrder());
@@ -112,7 +115,7 @@ public final class MessageCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy message query}. */
+    /** {@code argosy message query}: finds messages by message key. */
     @Command(
             name = "query",
             description = {
@@ -143,7 +146,7 @@ public final class MessageCommand extends CommandGroup {
                 throw CommandFailure.usage("--key is empty; specify a key, or run 'argosy message list "
                         + (topic == null ? "TOPIC" : ShownName.last(topic)) + "' to list all messages");
             }
-            // A script whose variable is empty did not mean all of them.
+            // An empty name probably comes from an unset script variable, and must not mean all topics.
             CommandFailure.refusedIf("".equals(topic), "the topic name is empty; omit it to search all topics");
             return page.print(
                     common,
@@ -153,7 +156,7 @@ public final class MessageCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy message list}. */
+    /** {@code argosy message list}: lists the messages of a topic. */
     @Command(
             name = "list",
             description = {
@@ -184,7 +187,7 @@ public final class MessageCommand extends CommandGroup {
         }
     }
 
-    /** Of which time, how many, and in which order. */
+    /** The time range, limit and order options of a message search. Also runs the search and prints the result. */
     static final class Page {
 
         @Option(
@@ -229,7 +232,7 @@ public final class MessageCommand extends CommandGroup {
                 }
                 return each.exitCode();
             }
-            // Users are not told how much was read.
+            // The broker does not report the bytes read to ordinary users.
             String read =
                     result.readBytes() == 0 ? "" : Words.format(" after %,d MiB of the log", result.readBytes() >> 20);
             common.say(

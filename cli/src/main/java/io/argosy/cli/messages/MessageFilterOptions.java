@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Option;
 
-/** Which messages of a topic are meant. */
+/** The {@code --where} and {@code --tag} options, which filter the messages of a topic. */
 final class MessageFilterOptions {
 
     @Option(
@@ -26,7 +26,7 @@ final class MessageFilterOptions {
                             + " repeated")
     private List<String> tags = new ArrayList<>();
 
-    /** Puts them into a request. */
+    /** Sets the filter in a search request. */
     void into(FindMessagesRequest.Builder request) {
         if (!where.isEmpty() && !tags.isEmpty()) {
             throw CommandFailure.usage(

@@ -5,7 +5,7 @@ import io.argosy.cli.output.Output;
 import io.argosy.cli.output.OutputOptions;
 import io.argosy.client.ReceivedMessage;
 
-/** Prints messages one by one, and knows of each whether it was written. */
+/** Prints received messages one at a time, and reports whether each was written successfully. */
 final class MessagePrinter {
 
     private final OutputOptions options;
@@ -15,8 +15,11 @@ final class MessagePrinter {
     private String firstBrokerGroup = "";
 
     /**
-     * @param raw whether control characters and line ends in a body reach a terminal, and are not shown as text
-     * @param inSeveral the topic lies in several broker groups, each of which numbers its queues from 0
+     * Creates a printer.
+     *
+     * @param raw whether control characters and line breaks are printed unescaped on a terminal
+     * @param inSeveral whether the topic spans several broker groups, so that queue numbers need the broker group's
+     *     name
      */
     MessagePrinter(OutputOptions options, boolean raw, boolean inSeveral) {
         this.namesBrokerGroups = inSeveral;
@@ -25,7 +28,7 @@ final class MessagePrinter {
         this.output = oneLineEach ? options.output() : options.rawOutput();
     }
 
-    /** @return false if the output does not take it; nothing more can be printed then */
+    /** Prints a message. Returns false if writing failed, after which nothing more can be printed. */
     boolean print(ReceivedMessage message) {
         ShownMessage shown = ShownMessage.of(message);
         output.item("Message", shown, ShownMessage.FIELDS, () -> line(shown));
@@ -37,7 +40,7 @@ final class MessagePrinter {
         if (firstBrokerGroup.isEmpty()) {
             firstBrokerGroup = message.brokerGroup();
         }
-        // The topic may be spread while it is read.
+        // The topic may be extended to another broker group while it is being read.
         namesBrokerGroups |= !firstBrokerGroup.equals(message.brokerGroup());
         return (namesBrokerGroups ? message.brokerGroup() + ":" : "") + message.queueId() + "/"
                 + message.offset().orElse(-1L) + "  " + body + System.lineSeparator();

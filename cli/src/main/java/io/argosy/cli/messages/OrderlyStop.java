@@ -7,12 +7,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Ctrl-C and SIGTERM while a command has something in its hands: it gets time to bring that to an end, and the process
- * ends after it, with the code of the signal. Made, used and closed by the thread that does the command's work.
+ * Delays the JVM's exit after Ctrl-C or SIGTERM until the command has finished its in-flight work. The process keeps
+ * the signal's exit code. The command's worker thread creates, uses and closes this object.
  */
 final class OrderlyStop implements AutoCloseable {
 
-    /** A cluster that does not answer must not keep the process alive. */
+    /** The maximum delay of the exit, so that an unresponsive cluster cannot keep the process alive. */
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
     private final Thread worker = Thread.currentThread();
@@ -21,12 +21,12 @@ final class OrderlyStop implements AutoCloseable {
     private boolean waiting;
     private volatile boolean wanted;
 
-    /** Whether the command should take nothing new and come to its end. */
+    /** Returns whether shutdown was requested, so that the command should start no new work. */
     boolean isWanted() {
         return wanted;
     }
 
-    /** Makes a call that only waits for something new, and that a stop may interrupt. */
+    /** Runs a blocking call, such as a long poll, that a shutdown request may interrupt. */
     <T> T interruptible(Supplier<T> call) {
         synchronized (this) {
             waiting = true;
@@ -39,13 +39,13 @@ final class OrderlyStop implements AutoCloseable {
         } finally {
             synchronized (this) {
                 waiting = false;
-                // What follows, the end, waits for answers too.
+                // Clear the interrupt flag, because the cleanup that follows also makes blocking calls.
                 boolean unused = Thread.interrupted();
             }
         }
     }
 
-    /** What the JVM runs when it is told to end. */
+    /** Requests the shutdown and waits for the worker thread. Called by the JVM shutdown hook. */
     void stop() {
         synchronized (this) {
             wanted = true;

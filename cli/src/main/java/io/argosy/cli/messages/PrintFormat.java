@@ -6,10 +6,16 @@ import io.argosy.admin.query.ShownMessage;
 import java.util.Map;
 import java.util.function.Function;
 
-/** What is printed of each message, such as {@code %k %v}: the fields of {@code produce --format}, and some more. */
+/**
+ * The output template of {@code argosy tail --format}, such as {@code %k %v}. Supports more fields than {@code produce
+ * --format}.
+ */
 final class PrintFormat {
 
-    /** For help, where a percent sign stands twice. */
+    /**
+     * The list of fields for the help text. Percent signs are doubled, because picocli treats the text as a format
+     * string.
+     */
     static final String HELP =
             "%%k key, %%g message group, %%v body, %%t time, %%i id, %%b broker group, %%q queue, %%o offset; \\t and \\n";
 
@@ -29,7 +35,11 @@ final class PrintFormat {
         this.format = format;
     }
 
-    /** @throws CommandFailure if it is none */
+    /**
+     * Parses a template.
+     *
+     * @throws CommandFailure if the template contains an unknown field
+     */
     static PrintFormat of(String format) {
         for (int at = format.indexOf('%'); at >= 0; at = format.indexOf('%', at + 2)) {
             if (at + 1 == format.length()
@@ -42,7 +52,11 @@ final class PrintFormat {
         return new PrintFormat(format);
     }
 
-    /** @param safe whether control characters of the message must not reach the terminal */
+    /**
+     * Formats a message.
+     *
+     * @param safe whether to escape control characters in the message
+     */
     String text(ShownMessage message, boolean safe) {
         StringBuilder text = new StringBuilder();
         for (int at = 0; at < format.length(); at++) {

@@ -40,7 +40,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy produce}. */
+/** {@code argosy produce}: sends one message, the lines of a file, or generated test messages to a topic. */
 @Command(
         name = "produce",
         description = {
@@ -155,7 +155,7 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
     @Option(names = "--oneway", description = "Send without waiting for an acknowledgement. Failures are not reported")
     private boolean oneWay;
 
-    /** As the cluster allows. */
+    /** The maximum delivery delay that brokers accept. */
     private static final Duration DELAY_MAX = Duration.ofDays(366);
 
     private Optional<Instant> dueTime = Optional.empty();
@@ -163,10 +163,10 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
 
     private long startNanos;
 
-    /** Lines whose last field has taken what may be several columns. */
+    /** The number of lines whose last field absorbed extra CSV columns. */
     private long widerLines;
 
-    /** When consumers are to get it, if not now. */
+    /** The mutually exclusive options that set the delivery time of delayed messages. */
     static final class Due {
         @Option(
                 names = "--at",
@@ -189,7 +189,7 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
         }
     }
 
-    /** What to send. */
+    /** The mutually exclusive options that select the source of the message bodies. */
     static final class Source {
         @Option(
                 names = {"-m", "--message"},
@@ -299,7 +299,12 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
         return ExitCodes.OK;
     }
 
-    /** @param inSeveral the topic lies in several broker groups, each of which numbers its queues from 0 */
+    /**
+     * Describes a send receipt.
+     *
+     * @param inSeveral whether the topic spans several broker groups, so that the queue number needs the broker group's
+     *     name
+     */
     private static String told(SendReceipt receipt, boolean inSeveral) {
         if (receipt.recallHandle().isPresent()) {
             return "stored " + receipt.messageId() + " as a delayed message; to cancel it, run 'argosy timer recall "
@@ -313,7 +318,10 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
                 + receipt.queueOffset() + ", by a majority of replicas";
     }
 
-    /** The first message creates it, also if its name is mistyped. */
+    /**
+     * Returns whether the topic does not exist yet. The first send auto-creates it, even if the name is mistyped, so
+     * the user is told.
+     */
     private boolean isNewTopic(ClusterClient client) {
         try {
             long unused = client.ask(
@@ -321,9 +329,9 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
                     asked -> QueueReading.firstOffset(asked, asked.queues(topic).get(0)));
             return false;
         } catch (ArgosyException e) {
-            return e.code() == MissingTopic.TOPIC_NOT_FOUND; // Whatever else is wrong the send will tell.
+            return e.code() == MissingTopic.TOPIC_NOT_FOUND; // The send will report any other error.
         } catch (CommandFailure noAnswer) {
-            return false; // As above.
+            return false; // The send will report the unreachable cluster.
         }
     }
 
@@ -341,13 +349,16 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
         }
     }
 
-    /** Without a leader a message is refused or its outcome unknown; a leader that has no room for it says so. */
+    /**
+     * Converts a send failure into a CLI error. Busy and unknown-outcome errors suggest a missing leader, unless a
+     * leader itself rejected the send.
+     */
     private RuntimeException explained(ArgosyException failure) {
         if (failure instanceof ArgosyException.Refused) {
             return MissingTopic.explain(failure, topic, common.access());
         }
         boolean busy = failure instanceof ArgosyException.Busy;
-        // The client's own words have no code.
+        // Code 0 means that the error came from the client library, not from a broker.
         if (busy && failure.code() != 0 && !failure.getMessage().contains("no leader")) {
             return CommandFailure.refused(failure.getMessage());
         }
@@ -383,7 +394,7 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
                 progress) {
             isNew = isNewTopic(client);
             try (Producer producer = producer(client)) {
-                // The thread that reads may wait for input for ever: another one tells how far it came.
+                // The sending thread may block on input forever, so the shutdown hook reports the progress.
                 StopHook hook = new StopHook(() -> common.say("argosy: " + sends.stop(producer)));
                 try {
                     sends.send(producer, bodies, this::message, this::pace, progress);
@@ -450,12 +461,12 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
         return sent == 0 ? ExitCodes.FAILED : ExitCodes.PARTIAL;
     }
 
-    /** All other lines would be refused as well. */
+    /** Returns whether the error concerns the topic, so that all other lines would be rejected too. */
     private static boolean isOfTopic(ArgosyException.Refused refused) {
         return refused.code() == MissingTopic.TOPIC_NOT_FOUND || refused.code() == Code.ILLEGAL_TOPIC_VALUE;
     }
 
-    /** Waits until so many may have been sent. */
+    /** Sleeps as long as needed to stay within {@code --rate}. */
     private void pace(long sent) {
         if (rate != null) {
             Waits.pace(startNanos, sent, rate);

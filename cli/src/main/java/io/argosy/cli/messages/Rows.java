@@ -11,26 +11,35 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * The rows of a table, without empty ones. A row is a line, or several if a cell between quotes has line breaks: those
- * become LF.
+ * Reads the non-empty rows of a CSV file. A row spans several lines if a quoted cell contains line breaks, which are
+ * normalized to LF.
  */
 final class Rows implements ManySends.Bodies {
 
-    /** What some spreadsheets write before the titles, and none shows. */
+    /** The {@code sep=} directive that some spreadsheets write before the header row and never display. */
     private static final Pattern NOTE = Pattern.compile("\"?sep=.\"?", Pattern.CASE_INSENSITIVE);
 
     private final LineSource lines;
     private final char separator;
     private final int rest;
 
-    /** @param rest as for {@link Cells} */
+    /**
+     * Creates a reader.
+     *
+     * @param rest the index of the cell that takes the rest of the line, as in {@link Cells}
+     */
     Rows(LineSource lines, char separator, int rest) {
         this.lines = lines;
         this.separator = separator;
         this.rest = rest;
     }
 
-    /** @throws CommandFailure if the line is a spreadsheet's note: its user counts the titles as the first line */
+    /**
+     * Rejects a file that starts with a {@code sep=} directive, because the user probably believes that the header is
+     * line 1.
+     *
+     * @throws CommandFailure if the line is such a directive
+     */
     static void refuseNote(Line first) {
         String text = new String(first.bytes(), ISO_8859_1);
         CommandFailure.usageIf(
@@ -55,7 +64,7 @@ final class Rows implements ManySends.Bodies {
         return Optional.empty();
     }
 
-    /** As a spreadsheet writes a row with nothing in it. */
+    /** Returns whether the row contains only empty cells. */
     private boolean isEmpty(byte[] line) {
         for (byte each : line) {
             if (each != separator && each != ' ' && each != '"') {
@@ -67,10 +76,10 @@ final class Rows implements ManySends.Bodies {
     }
 
     /**
-     * The row that begins with the line.
+     * Reads the remaining lines of a multi-line row, and returns the whole row.
      *
-     * @param cells of that line
-     * @throws IOException if its quotes do not end as they must: then it is not known where the next row begins
+     * @param cells the parser that has consumed the first line
+     * @throws IOException if the quoting is malformed, so that the start of the next row is unknown
      */
     static Line whole(LineSource lines, Line first, Cells cells) throws IOException {
         ByteArrayOutputStream row = new ByteArrayOutputStream();

@@ -4,7 +4,7 @@ import io.argosy.server.config.ValueType;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Sizes as the configuration has them, or a plain number of bytes. */
+/** Parses a size with a unit, such as {@code 1KiB}, or a plain number of bytes. */
 final class SizeConverter implements ITypeConverter<Integer> {
 
     private static final ValueType<Long> SIZE = ValueType.bytes(0, Integer.MAX_VALUE);

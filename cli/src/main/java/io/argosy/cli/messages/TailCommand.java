@@ -24,7 +24,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy tail}. */
+/** {@code argosy tail}: prints the last messages of a topic and then follows new messages, without a consumer group. */
 @Command(
         name = "tail",
         description = {
@@ -58,7 +58,7 @@ public final class TailCommand extends OnCluster implements Callable<Integer> {
     @Mixin
     private final MessageFilterOptions filter = new MessageFilterOptions();
 
-    /** Where each broker group goes on. */
+    /** The pagination token at which reading continues, by broker group. */
     private final Map<String, String> next = new HashMap<>();
 
     @Override
@@ -103,14 +103,17 @@ public final class TailCommand extends OnCluster implements Callable<Integer> {
     }
 
     /**
-     * The last messages of a broker group.
+     * The newest messages of one broker group.
      *
-     * @param end from where on messages were not there yet
-     * @param whole false if time was up before there were enough
+     * @param end the pagination token from which to follow new messages
+     * @param whole false if the search timed out before it found enough messages
      */
     private record Newest(List<ShownMessage> messages, String end, boolean whole) {}
 
-    /** Page by page: one ends early if messages are large, or few are wanted. */
+    /**
+     * Fetches the newest messages page by page. A page can be short if messages are large or the filter matches few of
+     * them.
+     */
     private Newest newest(AdminClient admin, Group group, FindMessagesRequest.Builder request) {
         long endNanos = System.nanoTime() + common.timeout().toNanos();
         int wanted = Math.max(1, lines);
@@ -132,7 +135,7 @@ public final class TailCommand extends OnCluster implements Callable<Integer> {
         return new Newest(messages, end, following.isEmpty() || messages.size() >= lines);
     }
 
-    /** Returns whether there may be more at once. */
+    /** Prints the next page of new messages, and returns whether another page is available immediately. */
     private boolean follow(AdminClient admin, Group group, FindMessagesRequest.Builder request, PrintFormat chosen) {
         FindMessagesResponse answer =
                 ask(admin, group, request.clone().setLimit(PAGE).setNext(next.getOrDefault(group.name(), "")));

@@ -11,12 +11,15 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Messages that a consumer of a group has received and that wait to be printed. They stay this consumer's for as long
- * as that takes, since a pager may read on after minutes. At the end each is acknowledged or given back.
+ * Holds received messages until they are printed, and keeps extending their invisible duration, because a pager may
+ * block the output for minutes. Each message is finally acknowledged or returned to the consumer group.
  */
 final class TakenMessages implements AutoCloseable {
 
-    /** For how long messages are hidden from others. If this process is killed, they come again after it. */
+    /**
+     * How long received messages are hidden from other consumers. If this process is killed, they are redelivered after
+     * this time.
+     */
     static final Duration INVISIBLE = Duration.ofSeconds(30);
 
     private final SimpleConsumer consumer;
@@ -25,7 +28,10 @@ final class TakenMessages implements AutoCloseable {
         thread.setDaemon(true);
         return thread;
     });
-    /** Guarded by this, with the calls that change how the group sees them: each of those makes older handles stale. */
+    /**
+     * The unsettled messages. Guarded by {@code this}, as are renewals and acknowledgements, because each renewal
+     * invalidates the previous receipt handle.
+     */
     private List<ReceivedMessage> held = List.of();
 
     TakenMessages(SimpleConsumer consumer) {
@@ -42,24 +48,27 @@ final class TakenMessages implements AutoCloseable {
         hide(held, INVISIBLE);
     }
 
-    /** Whatever fails comes back to the group by itself, once the time is over for which it was hidden. */
+    /**
+     * Changes the messages' invisible duration. If that fails, a message is redelivered when its current duration
+     * expires.
+     */
     private void hide(List<ReceivedMessage> messages, Duration time) {
         for (ReceivedMessage message : messages) {
             try {
                 consumer.changeInvisible(message, time);
             } catch (ArgosyException e) {
                 if (e.retryable()) {
-                    return; // The cluster does not answer: to ask it for each of the others would take minutes.
+                    return; // The cluster is unavailable, and trying each remaining message would take minutes.
                 }
             }
         }
     }
 
     /**
-     * Ends it: acknowledges the first messages and gives the others back to the group, which sees them again at once.
+     * Acknowledges the printed messages, and makes the others available for immediate redelivery.
      *
-     * @param printed how many were written
-     * @return how many were given back
+     * @param printed the number of messages that were written
+     * @return the number of messages returned to the consumer group
      */
     synchronized int settle(int printed) {
         List<ReceivedMessage> messages = held;

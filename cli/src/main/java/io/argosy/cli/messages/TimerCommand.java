@@ -19,7 +19,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Messages that are delivered later. */
+/** {@code argosy timer}: lists and cancels delayed messages. */
 @Command(
         name = "timer",
         description = "Lists and cancels delayed messages.",
@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
         footer = "argosy timer list reminders")
 public final class TimerCommand extends CommandGroup {
 
-    /** {@code argosy timer list}. */
+    /** {@code argosy timer list}: lists the delayed messages that are due next. */
     @Command(
             name = "list",
             description = {
@@ -62,7 +62,7 @@ public final class TimerCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy timer histogram}. */
+    /** {@code argosy timer histogram}: counts pending delayed messages by delivery time. */
     @Command(
             name = "histogram",
             description = {
@@ -100,7 +100,7 @@ public final class TimerCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy timer recall}. */
+    /** {@code argosy timer recall}: cancels a delayed message that is not due yet. */
     @Command(
             name = "recall",
             description = "Recalls (cancels) a delayed message. Exits with code 4 if the message is already due.",

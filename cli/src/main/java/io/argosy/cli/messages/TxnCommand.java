@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Transactions that have not ended. */
+/** {@code argosy txn}: lists open transactions, and commits or rolls them back. */
 @Command(
         name = "txn",
         description = "Lists open transactions, and commits or rolls them back.",
@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
         footer = "argosy txn list --parked")
 public final class TxnCommand extends CommandGroup {
 
-    /** {@code argosy txn list}. */
+    /** {@code argosy txn list}: lists open transactions, oldest first. */
     @Command(
             name = "list",
             description = {
@@ -56,7 +56,7 @@ public final class TxnCommand extends CommandGroup {
         }
     }
 
-    /** Both ends. */
+    /** The base class of the commit and rollback commands. */
     abstract static class End extends OnBrokerGroup {
         @Parameters(paramLabel = "TRANSACTION", description = "Transaction ID, as shown by 'argosy txn list'")
         private String id = "";
@@ -81,7 +81,7 @@ public final class TxnCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy txn commit}. */
+    /** {@code argosy txn commit}: commits an open transaction, so that its message is delivered. */
     @Command(
             name = "commit",
             description = "Commits an open transaction, so that its message is delivered.",
@@ -93,7 +93,7 @@ public final class TxnCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy txn rollback}. */
+    /** {@code argosy txn rollback}: rolls back an open transaction, so that its message is never delivered. */
     @Command(
             name = "rollback",
             description = "Rolls back an open transaction, so that its message is never delivered.",

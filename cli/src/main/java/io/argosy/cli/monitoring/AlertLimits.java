@@ -8,18 +8,25 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Writes the {@link Limit}s of troubles into the alerts, which have none of their own. */
+/**
+ * Writes the {@link Limit} thresholds of the health checks into the Prometheus alert rules, so that both use the same
+ * values.
+ */
 final class AlertLimits {
 
-    /** The name of an alert, and its expression. */
+    /** Matches an alert's name and expression. */
     private static final Pattern ALERT = Pattern.compile("(?s)- alert: (\\w+)\\R.*?(?=\\R +(?:for|labels):)");
 
-    /** A number that something is compared with. 0 asks whether there is any, and is no limit. */
+    /** Matches the threshold in a comparison. A comparison with 0 is an existence check and is not matched. */
     private static final Pattern COMPARED = Pattern.compile("([<>]=? (?:on .*\\()?)(?!0(?![\\d.]))[\\d.]+");
 
     private AlertLimits() {}
 
-    /** @throws IllegalStateException if an alert has more or fewer numbers than limits */
+    /**
+     * Returns the rules with each threshold replaced by the value of its limit.
+     *
+     * @throws IllegalStateException if an alert does not have exactly one threshold per limit
+     */
     static String into(String rules, ToDoubleFunction<Limit> value) {
         return ALERT.matcher(rules)
                 .replaceAll(alert -> Matcher.quoteReplacement(into(alert.group(1), alert.group(), value)));

@@ -9,7 +9,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A dashboard for Grafana: what people look at first, then, folded, a chart for every metric. */
+/**
+ * Generates the Grafana dashboard: the key charts at the top, followed by collapsed rows with a chart for every metric.
+ */
 final class Dashboard {
 
     private static final int WIDTH = 24;
@@ -17,7 +19,7 @@ final class Dashboard {
     private static final int PANEL_HEIGHT = 7;
     private static final String WINDOW = "$__rate_interval";
 
-    /** Open at the top. */
+    /** The metrics whose charts are always visible at the top. */
     private static final List<String> FIRST = List.of(
             "argosy_publish_total",
             "argosy_deliver_total",
@@ -29,7 +31,7 @@ final class Dashboard {
             "argosy_log_fsync_seconds",
             "argosy_disk_free_ratio");
 
-    /** What the names of metrics begin with, by title; the rest is of processes. */
+    /** The metric name prefixes of each dashboard row, by row title. The last row takes all remaining metrics. */
     private static final Map<String, List<String>> ROWS = new LinkedHashMap<>();
 
     static {
@@ -58,7 +60,11 @@ final class Dashboard {
     private int nextId = 1;
     private int y;
 
-    /** @param job a regular expression without quotes */
+    /**
+     * Creates a generator.
+     *
+     * @param job a regular expression for the Prometheus job name; must not contain quotes
+     */
     Dashboard(List<Metric> metrics, String job) {
         this.metrics = metrics;
         this.job = job;
@@ -111,7 +117,7 @@ final class Dashboard {
                 .orElseThrow();
     }
 
-    /** A limit stands in the chart of what it limits. */
+    /** Lays out one panel per metric. A {@code _max} metric is drawn in the panel of the metric that it limits. */
     private void place(List<Metric> charts, ArrayNode panels) {
         int x = 0;
         for (Metric metric : charts) {
@@ -171,7 +177,7 @@ final class Dashboard {
         source(target);
     }
 
-    /** Such as "group lag, messages". */
+    /** Derives a panel title from the metric's name and type. */
     private static String title(Metric metric) {
         return metric.name()
                         .replaceFirst("^argosy_", "")

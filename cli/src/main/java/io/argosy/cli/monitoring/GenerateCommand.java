@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Files for other programs. They need no cluster. */
+/** {@code argosy generate}: prints a Grafana dashboard or Prometheus alert rules. Needs no cluster. */
 @Command(
         name = "generate",
         description = "Generates a Grafana dashboard or Prometheus alert rules for this version of Argosy.",
@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
         footer = "argosy generate grafana")
 public final class GenerateCommand extends CommandGroup {
 
-    /** Which job of Prometheus scrapes the cluster. */
+    /** The {@code --job} option, which selects the Prometheus job that scrapes the cluster. */
     static final class Job {
 
         @Spec(Spec.Target.MIXEE)
@@ -55,7 +55,7 @@ public final class GenerateCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy generate grafana}. */
+    /** {@code argosy generate grafana}: prints a Grafana dashboard with a chart for each metric. */
     @Command(
             name = "grafana",
             description = {
@@ -75,7 +75,7 @@ public final class GenerateCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy generate alerts}. */
+    /** {@code argosy generate alerts}: prints Prometheus alert rules. */
     @Command(
             name = "alerts",
             description = "Prints Prometheus alert rules. Save them to a file, and add that file to rule_files in"

@@ -1,4 +1,4 @@
-/** {@code argosy generate}: files for Prometheus and Grafana. */
+/** The {@code argosy generate} commands, which print Prometheus alert rules and a Grafana dashboard. */
 @NullMarked
 package io.argosy.cli.monitoring;
 

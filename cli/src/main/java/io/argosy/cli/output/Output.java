@@ -15,8 +15,9 @@ import org.snakeyaml.engine.v2.api.DumpSettings;
 import org.snakeyaml.engine.v2.common.FlowStyle;
 
 /**
- * Results on the standard output. Every JSON or YAML document has a {@code kind} and a {@code version}; fields may be
- * added under the same version, never renamed or removed. Lists are in {@code items}.
+ * Prints command results to standard output in the selected format. Every JSON or YAML document has a {@code kind} and
+ * a {@code version}; fields may be added under the same version, but never renamed or removed. Lists are in
+ * {@code items}.
  */
 public final class Output {
 
@@ -37,7 +38,7 @@ public final class Output {
         return format == OutputFormat.TABLE;
     }
 
-    /** One thing. */
+    /** Prints a single result. */
     public void one(String kind, ObjectNode body, Supplier<String> forPeople) {
         switch (format) {
             case TABLE -> out.print(forPeople.get());
@@ -48,7 +49,7 @@ public final class Output {
         out.flush();
     }
 
-    /** One of many that come one by one: in JSON a line each, because a stream has no end to wait for. */
+    /** Prints one item of a stream. JSON output has one line per item, because the stream may never end. */
     public void item(String kind, ObjectNode body, Supplier<String> forPeople) {
         if (format == OutputFormat.JSON) {
             out.println(Json.titled(kind, body));
@@ -58,18 +59,18 @@ public final class Output {
         }
     }
 
-    /** The same, with JSON of what the fields tell. */
+    /** Prints one item of a stream, using the field definitions to build its JSON. */
     public <T> void item(String kind, T item, Fields<T> fields, Supplier<String> forPeople) {
         item(kind, isTable() ? Json.object() : fields.json(item), forPeople);
     }
 
-    /** What went wrong, in one line of JSON. */
+    /** Formats an error as one line of JSON. */
     public static String error(int exitCode, String message) {
         return Json.titled("Error", Json.object().put("exitCode", exitCode).put("message", message))
                 .toString();
     }
 
-    /** A list of things of one kind. */
+    /** Prints a list of items of one kind. */
     public void list(String kind, List<ObjectNode> items, Supplier<String> forPeople) {
         switch (format) {
             case TABLE -> out.print(forPeople.get());
@@ -80,7 +81,7 @@ public final class Output {
         out.flush();
     }
 
-    /** The same, with what the fields tell of each item. */
+    /** Prints a list, using the field definitions for both the table and the JSON. */
     public <T> void list(String kind, List<T> items, Fields<T> fields) {
         list(new Listing<>(kind, items, fields));
     }

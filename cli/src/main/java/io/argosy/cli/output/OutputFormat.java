@@ -2,18 +2,18 @@ package io.argosy.cli.output;
 
 import java.util.Locale;
 
-/** How results are printed. */
+/** The output formats that {@code --output} accepts. */
 enum OutputFormat {
-    /** For people. */
+    /** Human-readable text and tables. */
     TABLE,
-    /** One document, for programs; of a stream, one per line. */
+    /** One JSON document, or one document per line for a stream. */
     JSON,
-    /** One document per line and item, for pipes. */
+    /** JSON Lines: one line per item. */
     JSONL,
-    /** One document, for people and programs; several are set apart by {@code ---}. */
+    /** YAML, with {@code ---} between documents. */
     YAML;
 
-    /** As it is typed, for the completion of shells. */
+    /** Returns the lower-case name, which shell completion offers. */
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT);

@@ -10,7 +10,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.Spec.Target;
 
-/** How a command prints; all there is to say to one that needs no cluster. */
+/** The {@code --output} option, and the methods with which a command prints results and notes. */
 public class OutputOptions {
 
     @Spec(Target.MIXEE)
@@ -33,7 +33,7 @@ public class OutputOptions {
         return new Output(format, StandardOutput.escapedOnTerminal(out()));
     }
 
-    /** The same, and control characters reach a terminal. */
+    /** Like {@link #output}, but does not escape control characters on a terminal. */
     public final Output rawOutput() {
         return new Output(format, out());
     }
@@ -43,7 +43,7 @@ public class OutputOptions {
         output().one(kind, body, forPeople);
     }
 
-    /** The same, if people read it in a sentence. */
+    /** Prints a result whose human-readable form is one sentence. */
     public final void tell(String kind, ObjectNode body, String sentence) {
         show(kind, body, () -> sentence + System.lineSeparator());
     }
@@ -60,35 +60,37 @@ public class OutputOptions {
         return writer instanceof StandardOutput standard ? standard.kind() : StandardOutput.Kind.FILE;
     }
 
-    /** Whether another program reads the results. */
+    /** Returns whether standard output is a pipe. */
     public final boolean isPiped() {
         return kind(out()) == StandardOutput.Kind.PIPE;
     }
 
-    /** Why the output took no more. */
+    /** Returns why writing to standard output failed. */
     public final String outputFailure() {
         return out() instanceof StandardOutput standard ? standard.failure() : "closed";
     }
 
-    /** Where to show what changes all the time; nowhere but on a terminal. */
+    /** Returns the writer for a progress line: standard error if it is a terminal, and otherwise empty. */
     public final Optional<PrintWriter> progress() {
         return Optional.of(command.commandLine().getErr())
                 .filter(writer -> kind(writer) == StandardOutput.Kind.TERMINAL);
     }
 
-    /** For a table that is drawn again and again; only a terminal can do that. */
+    /**
+     * Returns a screen for redrawing a table in place. Empty unless the format is a table and the output is a terminal.
+     */
     public final Optional<Screen> screen() {
         return Optional.of(out())
                 .filter(writer -> format == OutputFormat.TABLE && kind(writer) == StandardOutput.Kind.TERMINAL)
                 .map(Screen::new);
     }
 
-    /** Whether the output takes no more. */
+    /** Returns whether writing to standard output has failed. */
     public final boolean isOutputBroken() {
         return out().checkError();
     }
 
-    /** What is neither result nor error. */
+    /** Prints a note or warning to standard error. */
     public final void say(String text) {
         command.commandLine().getErr().println(text);
         command.commandLine().getErr().flush();

@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * One line that is rewritten each second while something long runs; quiet for what is over sooner, and without a
- * terminal.
+ * Counts completed items, and updates a progress line on the terminal once per second. Prints nothing without a
+ * terminal, or for operations shorter than a second.
  */
 public final class Progress implements AutoCloseable {
 
@@ -21,7 +21,11 @@ public final class Progress implements AutoCloseable {
     private final Optional<Thread> reporter;
     private volatile long endNanos;
 
-    /** @param terminal empty to only count */
+    /**
+     * Starts counting.
+     *
+     * @param terminal the writer for the progress line, or empty to count without printing
+     */
     public Progress(String what, Optional<PrintWriter> terminal) {
         this.what = what;
         this.reporter = terminal.map(where -> new Thread(() -> report(where), "progress"));
@@ -69,7 +73,7 @@ public final class Progress implements AutoCloseable {
         }
     }
 
-    /** Takes the line away, so that results begin on an empty one. */
+    /** Stops the clock and erases the progress line, so that the results start on an empty line. */
     @Override
     public void close() {
         endNanos = System.nanoTime();

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
 
-/** A terminal that shows one text at a time, the next in the place of the last, as far as it has room. */
+/** Redraws text in place on a terminal, truncated to the terminal's height. */
 public final class Screen {
 
     private static final String TOP = "\u001b[H";
@@ -23,7 +23,11 @@ public final class Screen {
         this(terminal, Screen::terminalRows);
     }
 
-    /** @param rows of the terminal now */
+    /**
+     * Creates a screen.
+     *
+     * @param rows supplies the terminal's current height
+     */
     Screen(PrintWriter terminal, IntSupplier rows) {
         this.terminal = terminal;
         this.rows = rows;
@@ -31,7 +35,7 @@ public final class Screen {
 
     public void show(String text) {
         List<String> lines = text.lines().map(ControlCharacters::shown).toList();
-        int room = rows.getAsInt() - 1; // The cursor stands in the last one.
+        int room = rows.getAsInt() - 1; // The last row is reserved for the cursor.
         StringBuilder drawn = new StringBuilder(TOP);
         for (String line : lines.size() <= room ? lines : lines.subList(0, Math.max(1, room - 1))) {
             drawn.append(line).append(REST_OF_LINE_EMPTY).append(System.lineSeparator());
@@ -47,7 +51,7 @@ public final class Screen {
         terminal.flush();
     }
 
-    /** Without a limit where the system does not tell. */
+    /** Returns the terminal's height, or {@link Integer#MAX_VALUE} if it is unknown. */
     private static int terminalRows() {
         try {
             Process process = new ProcessBuilder("stty", "size")

@@ -15,18 +15,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The standard output or error stream as commands write to it: UTF-8 in every locale. It knows where it leads, and
- * keeps the reason why it could not be written; {@link #checkError} tells whether there is one.
+ * A writer for standard output or standard error that always uses UTF-8. Knows whether the stream is a terminal, pipe
+ * or file, and keeps the reason of the first write failure, which {@link #checkError} signals.
  */
 public final class StandardOutput extends PrintWriter {
 
-    /** Where an output leads. */
+    /** The type of destination that a stream is connected to. */
     public enum Kind {
-        /** A person reads it. */
+        /** An interactive terminal. */
         TERMINAL,
-        /** Another program reads it, for as long as it wants. */
+        /** A pipe, whose reader may exit at any time. */
         PIPE,
-        /** A file, or something else that should take everything. */
+        /** A file, or another destination where a failed write is an error. */
         FILE
     }
 
@@ -51,7 +51,10 @@ public final class StandardOutput extends PrintWriter {
         return new StandardOutput(new FileOutputStream(FileDescriptor.err), kind(2));
     }
 
-    /** The launcher says which are terminals: the JVM only knows it of all streams together. */
+    /**
+     * Detects a stream's destination. The launcher script reports which streams are terminals, because the JVM cannot
+     * test a single stream.
+     */
     private static Kind kind(int descriptor) {
         if (System.getProperty("argosy.terminals", "").indexOf('0' + descriptor) >= 0) {
             return Kind.TERMINAL;
@@ -68,12 +71,12 @@ public final class StandardOutput extends PrintWriter {
         return kind;
     }
 
-    /** Why it could not be written, in the system's words; empty if it could. */
+    /** Returns the operating system's reason for the first write failure, or an empty string. */
     public String failure() {
         return target.failure;
     }
 
-    /** Remembers the first failure, which a PrintWriter keeps to itself. */
+    /** Records the first write failure, which a PrintWriter would hide. */
     private static final class Target extends OutputStream {
         private final OutputStream out;
         private volatile String failure = "";

@@ -11,19 +11,23 @@ import java.util.regex.Pattern;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
 /**
- * A table for people: columns as wide as their widest cell, numbers right-aligned. Wide characters count twice, as a
- * terminal shows them.
+ * Renders a text table. Columns are as wide as their widest cell, and numbers are right-aligned. Wide characters, such
+ * as CJK, count as two terminal columns.
  */
 public final class Table {
 
     private static final String GAP = "  ";
-    /** Columns of text give way to a narrow terminal down to this. */
+    /** The minimum width to which a text column shrinks on a narrow terminal. */
     private static final int TEXT_COLUMNS_MIN = 20;
 
     private static final int ENDLESS = 1_000_000;
     private static final Pattern NUMBER = Pattern.compile("-|\\d[\\d.,]*");
 
-    /** @param index of its cell in each row */
+    /**
+     * The layout of one column.
+     *
+     * @param index the position of the column's cell in each row
+     */
     private record Column(Heading heading, int index, boolean number, int width) {
 
         int widthMin() {
@@ -39,7 +43,7 @@ public final class Table {
 
     private final int columnsMax;
     private final List<Column> columns = new ArrayList<>();
-    /** The one that has a line of its own in each row, if there is no room beside the others. */
+    /** The column that is printed on its own line below each row if the table is too wide. */
     private Optional<Column> below = Optional.empty();
 
     private Table(List<Heading> headings, List<List<String>> rows, int columnsMax) {
@@ -65,17 +69,24 @@ public final class Table {
         return of(fields.headings(), fields.cells(items));
     }
 
-    /** As wide as it needs to be, or, on a terminal, as that is. */
+    /** Renders the table, limited to the terminal's width if there is a terminal. */
     static String of(List<Heading> headings, List<List<String>> rows) {
         return of(headings, rows, terminalColumns());
     }
 
-    /** Without a terminal there is no end: one row is one line there, for {@code grep} and its kind. */
+    /**
+     * Returns the terminal's width. Without a terminal the width is unlimited, so that each row stays on one line for
+     * {@code grep}.
+     */
     private static int terminalColumns() {
         return new UsageMessageSpec().width(ENDLESS).autoWidth(true).width();
     }
 
-    /** @param columnsMax if the table would be wider, it is made narrower as the headings say */
+    /**
+     * Renders the table.
+     *
+     * @param columnsMax the maximum width; columns are dropped or wrapped to fit, as their headings specify
+     */
     static String of(List<Heading> headings, List<List<String>> rows, int columnsMax) {
         Table table = new Table(headings, rows, columnsMax);
         table.fit();
@@ -112,7 +123,7 @@ public final class Table {
         return columns.stream().mapToInt(width).sum() + GAP.length() * (columns.size() - 1);
     }
 
-    /** Takes from the widest text, column by column; what is too wide even so the terminal breaks. */
+    /** Shrinks the widest text column repeatedly until the table fits. The terminal wraps any remaining excess. */
     private void narrowTexts() {
         for (int total = total(Column::width); total > columnsMax; total--) {
             Optional<Column> widest = columns.stream()
@@ -145,7 +156,7 @@ public final class Table {
         below.ifPresent(column -> text.append(GAP).append(row.get(column.index)).append(System.lineSeparator()));
     }
 
-    /** Between words, or within one that is longer than a line. */
+    /** Wraps a cell at spaces, or within a word that is longer than the column. */
     private static List<String> broken(String cell, int columnsMax) {
         if (width(cell) <= columnsMax) {
             return List.of(cell);
@@ -175,7 +186,7 @@ public final class Table {
         return lines;
     }
 
-    /** In columns of a terminal. */
+    /** Returns the display width in terminal columns. */
     private static int width(String text) {
         return text.codePoints().map(Table::width).sum();
     }
@@ -190,7 +201,7 @@ public final class Table {
         };
     }
 
-    /** The blocks that Unicode's annex 11 calls wide or fullwidth, as far as names and messages have them. */
+    /** Returns whether the character is in one of the common wide or fullwidth blocks of Unicode Standard Annex 11. */
     private static boolean isWide(int codePoint) {
         return (codePoint >= 0x1100 && codePoint <= 0x115F)
                 || (codePoint >= 0x2E80 && codePoint <= 0xA4CF && codePoint != 0x303F)

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
-/** Looks again and again until Ctrl-C, which ends the process well: that is how a watch ends. */
+/** Implements {@code --watch}: repeats a query every two seconds until Ctrl-C, which exits with code 0. */
 public final class Watching {
 
     private static final long PAUSE_SECONDS = 2;
@@ -20,10 +20,10 @@ public final class Watching {
     }
 
     /**
-     * Ends when the output takes no more, too.
+     * Repeats the query until the process is stopped or writing the output fails.
      *
-     * @param look asks, and returns what prints the answer; what the first one fails with ends the watch, later ones
-     *     are told
+     * @param look runs the query and returns the task that prints the result. A failure of the first query is thrown;
+     *     later failures are printed
      */
     public int watch(Supplier<Runnable> look) {
         StopHook hook = new StopHook(this::stop);
@@ -58,7 +58,7 @@ public final class Watching {
         }
     }
 
-    /** No document is cut, unless its reader does not read on. */
+    /** Exits with code 0. Waits up to a second for the current output, so that no document is truncated. */
     private void stop() {
         try {
             boolean unused = printing.tryLock(1, TimeUnit.SECONDS);

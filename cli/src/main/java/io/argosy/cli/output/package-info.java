@@ -1,6 +1,5 @@
 /**
- * How results are printed: as tables for people, as JSON and YAML for programs, and differently on a terminal, in
- * a file and in a pipe.
+ * Prints command results as text tables, JSON or YAML, adapted to whether the output is a terminal, a file or a pipe.
  */
 @NullMarked
 package io.argosy.cli.output;

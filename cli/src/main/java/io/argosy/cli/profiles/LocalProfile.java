@@ -19,12 +19,16 @@ import java.util.Optional;
  */
 public record LocalProfile(String name, boolean isCurrent) {
 
-    /** Whether starts write a profile at all. */
+    /** Returns whether starting a local cluster should write a profile. */
     public static boolean isWanted(Surroundings around) {
         return around.profiles().isPresent() && !around.profileOfShell().equals(Optional.of(Profiles.NONE));
     }
 
-    /** @param folder with a file NAME.pid for each process of the cluster */
+    /**
+     * Writes the profile of a newly started local cluster.
+     *
+     * @param folder the directory with a NAME.pid file for each process of the cluster
+     */
     public static LocalProfile write(Surroundings around, String name, String endpoints, Path secretFile, Path folder) {
         Map<String, String> options = Map.of(
                 "endpoints",
@@ -40,7 +44,10 @@ public record LocalProfile(String name, boolean isCurrent) {
         return new LocalProfile(taken, !isOverruled && around.current().equals(Optional.of(taken)));
     }
 
-    /** Other programs like that port too, so it is asked. A server that refuses the question has understood it. */
+    /**
+     * Returns whether a cluster listens at the default address. Sends a request, because other programs use that port
+     * too. A rejection also identifies a cluster.
+     */
     private static boolean defaultIsTaken() {
         if (Reachability.problem(CommonOptions.ENDPOINTS_DEFAULT).isPresent()) {
             return false;
@@ -55,7 +62,10 @@ public record LocalProfile(String name, boolean isCurrent) {
         }
     }
 
-    /** What follows {@code argosy} in a command for the cluster: nothing, or the option with a space before it. */
+    /**
+     * Returns the option that selects this profile, with a leading space, or an empty string if the profile is the
+     * default.
+     */
     public String words() {
         return isCurrent ? "" : " --profile " + name;
     }

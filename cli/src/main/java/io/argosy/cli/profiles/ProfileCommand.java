@@ -24,7 +24,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy profile}. */
+/** {@code argosy profile}: manages profiles, which are named sets of connection options. */
 @Command(
         name = "profile",
         description = {
@@ -47,7 +47,7 @@ public final class ProfileCommand extends CommandGroup {
         return MainOptions.surroundingsOf(options.command());
     }
 
-    /** A command that needs the profiles alone. */
+    /** The base class of profile commands that take no connection options. */
     @Command(mixinStandardHelpOptions = true)
     abstract static class OnProfiles implements Runnable {
 
@@ -58,7 +58,7 @@ public final class ProfileCommand extends CommandGroup {
             return around(common).requireProfiles();
         }
 
-        /** The choice would seem to have no effect. */
+        /** Warns if an environment variable overrides the selected profile. */
         final void sayWhatCountsFirst() {
             for (String variable : List.of("ARGOSY_ENDPOINTS", "ARGOSY_PROFILE")) {
                 if (!around(common).environment().getOrDefault(variable, "").isBlank()) {
@@ -110,7 +110,10 @@ public final class ProfileCommand extends CommandGroup {
                             + System.lineSeparator());
         }
 
-        /** What is no file may be the secret itself: it is neither saved nor repeated. */
+        /**
+         * Returns the absolute path of an existing file. Any other value may be a secret passed by mistake, so it is
+         * neither saved nor printed.
+         */
         private static String absolute(String option, String value) {
             Path file = Path.of(value);
             CommandFailure.usageIf(!Files.isRegularFile(file), "--" + option + " must name a file that exists");
@@ -124,7 +127,11 @@ public final class ProfileCommand extends CommandGroup {
             footer = "argosy profile list")
     static final class ListAll extends OnProfiles {
 
-        /** @param profile empty if its file is wrong */
+        /**
+         * The table row of one profile.
+         *
+         * @param profile empty if the profile's file is invalid
+         */
         private record Row(String name, boolean isCurrent, Optional<Profile> profile) {
 
             String state() {

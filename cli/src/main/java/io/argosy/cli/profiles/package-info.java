@@ -1,4 +1,4 @@
-/** {@code argosy profile}, and the profile of a cluster that starts on this machine. */
+/** The {@code argosy profile} commands, and the profile that is written when a local cluster starts. */
 @NullMarked
 package io.argosy.cli.profiles;
 

@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code argosy cluster secret}. */
+/** {@code argosy cluster secret}: generates a new cluster secret file. */
 @Command(
         name = "secret",
         description = {

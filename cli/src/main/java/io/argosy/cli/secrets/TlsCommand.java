@@ -31,7 +31,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Certificates for a cluster that has none. */
+/** {@code argosy tls}: generates a certificate authority (CA) and TLS certificates for servers and users. */
 @Command(
         name = "tls",
         description = "Generates TLS certificates for servers and users. No running cluster is needed.",
@@ -44,7 +44,9 @@ public final class TlsCommand extends CommandGroup {
 
     private TlsCommand() {}
 
-    /** Where the certificates are. */
+    /**
+     * The {@code --out} and {@code --days} options. Reads and writes the certificates and keys in the output directory.
+     */
     static final class Folder {
 
         private static final SecureRandom RANDOM = new SecureRandom();
@@ -101,7 +103,10 @@ public final class TlsCommand extends CommandGroup {
                     .put("authority", certificate(AUTHORITY).toAbsolutePath().toString());
         }
 
-        /** Servers may read the files at any time, so each is replaced as a whole. */
+        /**
+         * Writes a key and its certificate. Each file is replaced atomically, because servers may reload it at any
+         * time.
+         */
         void write(String name, PrivateKey key, X509Certificate certificate) {
             try {
                 Files.createDirectories(folder);
@@ -132,7 +137,7 @@ public final class TlsCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy tls init}. */
+    /** {@code argosy tls init}: creates a CA if there is none, and a certificate for each server. */
     @Command(
             name = "init",
             description = {
@@ -193,7 +198,7 @@ public final class TlsCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy tls client}. */
+    /** {@code argosy tls client}: creates a client certificate that authenticates a user. */
     @Command(
             name = "client",
             description = {

@@ -1,4 +1,4 @@
-/** Secrets and certificates of servers, made as files: {@code argosy tls} and {@code cluster secret}. */
+/** The commands that generate certificate and secret files: {@code argosy tls} and {@code argosy cluster secret}. */
 @NullMarked
 package io.argosy.cli.secrets;
 

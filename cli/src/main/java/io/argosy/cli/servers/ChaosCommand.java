@@ -5,7 +5,7 @@ import io.argosy.cli.basics.CommandGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Unmatched;
 
-/** Faults on purpose. */
+/** {@code argosy chaos}: runs fault-injection tests on a temporary cluster. */
 @Command(
         name = "chaos",
         description = "Runs fault-injection tests on a temporary cluster, and checks the delivery guarantees.",
@@ -13,7 +13,7 @@ import picocli.CommandLine.Unmatched;
         footer = "argosy chaos run")
 public final class ChaosCommand extends CommandGroup {
 
-    /** {@code argosy chaos run}: the script that starts this JVM runs it instead. */
+    /** A placeholder that lists {@code argosy chaos run} in the help. The launcher script runs the real command. */
     @Command(
             name = "run",
             description = {
@@ -26,7 +26,7 @@ public final class ChaosCommand extends CommandGroup {
     static final class Run implements Runnable {
 
         @Unmatched
-        @SuppressWarnings("unused") // Only so that its options are no errors here.
+        @SuppressWarnings("unused") // Accepts any arguments, so that picocli reports no usage error.
         private String[] words = {};
 
         @Override

@@ -22,7 +22,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
-/** {@code argosy console}. */
+/** {@code argosy console}: runs the web console until it is stopped. */
 @Command(
         name = "console",
         description = {
@@ -70,8 +70,10 @@ public final class ConsoleCommand extends OnCluster implements Runnable {
     }
 
     /**
-     * @param command that shows it
-     * @param cluster the same access as command-line options, for the commands behind buttons
+     * Starts the web console.
+     *
+     * @param command the command that hosts the console
+     * @param cluster {@code access} as command-line options, for the commands that the console's buttons run
      */
     static Console start(CommandSpec command, String host, int port, ClusterAccess access, List<String> cluster) {
         MainOptions main = MainOptions.of(command).orElseThrow();

@@ -32,7 +32,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code argosy dev}. */
+/**
+ * {@code argosy dev}: runs a development cluster with a name server, three replicas and the web console in one process.
+ */
 @Command(
         name = "dev",
         description = {
@@ -168,7 +170,10 @@ public final class DevCommand implements Runnable {
         out.flush();
     }
 
-    /** How this was called, as far as it can be known: by its name where that is known, else by the script's path. */
+    /**
+     * Returns how to invoke the CLI in the printed examples: {@code argosy} if it is on the PATH, and otherwise the
+     * launcher script's path.
+     */
     private static String command() {
         for (String folder : System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
             if (!folder.isEmpty() && Files.isExecutable(Path.of(folder, "argosy"))) {
@@ -184,7 +189,9 @@ public final class DevCommand implements Runnable {
                 for (String scripts : List.of("scripts", "bin")) {
                     Path script = folder.resolve(scripts).resolve("argosy");
                     if (Files.isExecutable(script) && Files.isRegularFile(script)) {
-                        return script.toString(); // Another terminal may be in another folder.
+                        return script
+                                .toString(); // An absolute path, because another terminal may have another working
+                                             // directory.
                     }
                 }
             }
@@ -195,7 +202,7 @@ public final class DevCommand implements Runnable {
     }
 
     /**
-     * Ready when a client would find the leader of each group through the name server, but of those that were removed.
+     * Waits until the name server reports a leader for every broker group that has not been removed.
      *
      * @return false if the cluster was stopped first
      */
@@ -238,7 +245,7 @@ public final class DevCommand implements Runnable {
         }
     }
 
-    /** The cluster is of use without one, too. */
+    /** Writes the cluster's profile. A failure is only reported, because the cluster also works without a profile. */
     private Optional<LocalProfile> profile(DevCluster cluster, Path where) {
         Surroundings around = MainOptions.surroundingsOf(spec);
         if (!LocalProfile.isWanted(around)) {
@@ -257,7 +264,7 @@ public final class DevCommand implements Runnable {
         return Optional.empty();
     }
 
-    /** At its usual port, or at any if that is taken. */
+    /** Starts the web console on its usual port, or on a free port if that port is in use. */
     private Console console(DevCluster cluster, DevPorts ports) {
         List<String> where = List.of("--endpoints=" + cluster.endpoints(), "--secret-file=" + cluster.secretFile());
         int port = basePort == null ? ConsoleCommand.PORT_DEFAULT : ports.console();

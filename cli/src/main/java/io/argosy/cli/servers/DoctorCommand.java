@@ -24,7 +24,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code argosy doctor}. */
+/** {@code argosy doctor}: checks whether this machine is suitable for a broker, and suggests fixes. */
 @Command(
         name = "doctor",
         description = {
@@ -71,7 +71,7 @@ public final class DoctorCommand implements Callable<Integer> {
         return healthy ? ExitCodes.OK : ExitCodes.PARTIAL;
     }
 
-    /** Each fix on a line of its own, to be copied. */
+    /** Lists the suggested fixes, each on its own line so that it can be copied. */
     private static String steps(List<Finding> findings) {
         List<Finding> open = findings.stream()
                 .filter(Finding::hasFix)

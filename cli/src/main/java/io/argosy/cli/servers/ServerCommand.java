@@ -14,9 +14,9 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code argosy broker} and {@code argosy namesrv}: a server in the foreground, as service managers start it. Servers
- * have a command line, exit codes and a log of their own, so that {@link #runs} comes before everything else of this
- * one; what stands here for picocli is the help.
+ * {@code argosy broker} and {@code argosy namesrv}: run a server in the foreground. Servers have their own argument
+ * parsing, exit codes and logging, so {@link #runs} dispatches to them before the CLI initializes. The picocli
+ * declarations serve only for help and completion.
  */
 public abstract class ServerCommand implements Runnable {
 
@@ -38,7 +38,7 @@ public abstract class ServerCommand implements Runnable {
     @SuppressWarnings("UnusedVariable")
     private boolean check;
 
-    /** @return false if the words call no server */
+    /** Runs a server if the first argument is {@code broker} or {@code namesrv}, and returns false otherwise. */
     public static boolean runs(String[] words) {
         if (words.length == 0) {
             return false;
@@ -61,7 +61,7 @@ public abstract class ServerCommand implements Runnable {
                 "options cannot come before this command: '" + spec.name() + "' must be the first word after 'argosy'");
     }
 
-    /** The broker. */
+    /** {@code argosy broker}: runs a broker in the foreground. */
     @Command(
             name = "broker",
             description = {
@@ -72,7 +72,7 @@ public abstract class ServerCommand implements Runnable {
             footer = "argosy broker --config broker.yaml")
     public static final class Broker extends ServerCommand {}
 
-    /** The name server. */
+    /** {@code argosy namesrv}: runs a name server in the foreground. */
     @Command(
             name = "namesrv",
             description = {

@@ -4,7 +4,10 @@ import io.argosy.admin.CommandFailure;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Unmatched;
 
-/** {@code argosy sim}: the script that starts this JVM runs it instead. */
+/**
+ * A placeholder that lists {@code argosy sim}, the deterministic simulation, in the help. The launcher script runs the
+ * real command.
+ */
 @Command(
         name = "sim",
         description = {
@@ -15,7 +18,7 @@ import picocli.CommandLine.Unmatched;
 public final class SimCommand implements Runnable {
 
     @Unmatched
-    @SuppressWarnings("unused") // Only so that its options are no errors here.
+    @SuppressWarnings("unused") // Accepts any arguments, so that picocli reports no usage error.
     private String[] words = {};
 
     @Override

@@ -32,7 +32,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy topic alter}. */
+/** {@code argosy topic alter}: changes a topic's retention, queue count, type, permission or full-log policy. */
 @Command(
         name = "alter",
         description = {
@@ -162,9 +162,9 @@ final class AlterTopicCommand extends OnEachGroup {
     }
 
     /**
-     * The change for each place.
+     * Splits the change into one request for each broker group that hosts the topic.
      *
-     * @param more the number of queues is added to those there are
+     * @param more whether the queue count is added to the current count instead of replacing it
      */
     static Map<Group, AlterTopicRequest> requests(
             TopicPlaces topic, AlterTopicRequest change, boolean more, long nowMillis) {

@@ -29,7 +29,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy topic delete}. */
+/** {@code argosy topic delete}: deletes a topic and its messages, or permanently purges a deleted topic. */
 @Command(
         name = "delete",
         description = {
@@ -39,7 +39,7 @@ import picocli.CommandLine.Parameters;
         footer = "argosy topic delete orders --yes")
 final class DeleteTopicCommand extends OnEachGroup {
 
-    /** Messages that are no older than this come from a producer that runs. */
+    /** If the newest message is younger than this, a producer is assumed to be still sending. */
     private static final long SENDING_MILLIS = 60_000;
 
     private static final String FIFO_WARNING =
@@ -137,7 +137,10 @@ final class DeleteTopicCommand extends OnEachGroup {
                 "permanently purged deleted topic " + name + ": " + Words.count(messages, "message"));
     }
 
-    /** Deletions are not copied: a broker group that missed one would keep the topic. */
+    /**
+     * Describes the topic in every broker group. All must respond, because deletions are not synchronized between
+     * broker groups.
+     */
     private static List<Part<DescribeTopicResponse>> places(
             AdminClient admin, EachBrokerGroup each, Function<Group, DescribeTopicResponse> describe) {
         List<Group> groups = each.groups(admin);
@@ -147,7 +150,7 @@ final class DeleteTopicCommand extends OnEachGroup {
         return places;
     }
 
-    /** As if one broker group had it all. */
+    /** Merges the topic descriptions of several broker groups into one. */
     private static DescribeTopicResponse together(List<Part<DescribeTopicResponse>> places) {
         DescribeTopicResponse.Builder all = DescribeTopicResponse.newBuilder();
         Set<String> readers = new TreeSet<>();
@@ -171,7 +174,10 @@ final class DeleteTopicCommand extends OnEachGroup {
                 .build();
     }
 
-    /** Nothing for a user without the right: it is then refused, and noted, for the deletion. */
+    /**
+     * Describes the topic. Returns an empty description if the user lacks permission, so that the deletion itself is
+     * rejected and recorded in the audit log.
+     */
     private DescribeTopicResponse describe(AdminClient admin, Group where) {
         return CommandFailure.unless(
                         e -> e.isRefused() && e.code().isEmpty(),
@@ -179,7 +185,7 @@ final class DeleteTopicCommand extends OnEachGroup {
                 .orElse(DescribeTopicResponse.getDefaultInstance());
     }
 
-    /** Also refuses what cannot be done before it asks for a confirmation. */
+    /** Describes what would be deleted, for the confirmation prompt. Fails first if the deletion is impossible. */
     private String whatGoes() {
         try (AdminClient admin = common.admin()) {
             EachBrokerGroup each = brokerGroup.each(common::say);
@@ -222,7 +228,7 @@ final class DeleteTopicCommand extends OnEachGroup {
         return topic.getTopic().getType() == TopicType.TOPIC_TYPE_FIFO;
     }
 
-    /** Such as "3 messages, 20 delayed messages and 1 open transaction". */
+    /** Summarizes the topic's contents, such as "3 messages, 20 delayed messages and 1 open transaction". */
     private static String contents(DescribeTopicResponse topic) {
         List<String> parts = new ArrayList<>();
         parts.add(Words.count(BrokerGroupAdmin.messages(topic), "message"));

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code argosy topic list}. */
+/** {@code argosy topic list}: lists all topics with their message counts. */
 @Command(
         name = "list",
         description = {
@@ -26,11 +26,11 @@ import picocli.CommandLine.Option;
         footer = {"argosy topic list", "argosy topic list --deleted"})
 public final class ListTopicsCommand extends OnEachGroup {
 
-    /** What comes first, as it is typed. */
+    /** The values of {@code --sort}. */
     enum Order {
-        /** The most messages ever. */
+        /** Sorts by the number of messages ever written, largest first. */
         written,
-        /** The most that it holds now. */
+        /** Sorts by the number of stored messages, largest first. */
         messages,
         name;
 

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Name servers hear of a topic a moment after its creation, and until then send clients to as many queues as a topic
- * has by default. A user who has created a topic wants to use it at once.
+ * Selects the broker groups for a new topic, and waits for its route. Until the name servers learn of the topic, they
+ * give clients the default number of queues.
  */
 final class NewTopic {
 
@@ -20,13 +20,13 @@ final class NewTopic {
 
     private NewTopic() {}
 
-    /** Those of the groups that get new topics: one that is leaving gets none, unless it was named. */
+    /** Returns the broker groups that accept new topics. Draining groups are excluded, unless there are no others. */
     static List<Group> takers(List<Group> groups) {
         List<Group> staying = groups.stream().filter(group -> !group.leaving()).toList();
         return staying.isEmpty() ? groups : staying;
     }
 
-    /** Returns once clients find the topic with its queues in that broker group, or after two seconds. */
+    /** Waits up to two seconds until the topic's route has the given number of queues in the broker group. */
     static void awaitRoute(CommonOptions common, String topic, String where, int queues) {
         long beganNanos = System.nanoTime();
         while (!isKnown(common, topic, where, queues) && System.nanoTime() - beganNanos < PATIENCE_NANOS) {
@@ -35,7 +35,7 @@ final class NewTopic {
     }
 
     private static boolean isKnown(CommonOptions common, String topic, String where, int queues) {
-        // A client remembers what it was told.
+        // Use a new client for each check, because clients cache routes.
         try (ClusterClient client = common.client()) {
             int last = client.askOnce(asked -> asked.queues(topic)).stream()
                     .filter(queue ->

@@ -21,7 +21,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy topic spread}. */
+/** {@code argosy topic spread}: adds queues for a topic to the broker groups that do not host it yet. */
 @Command(
         name = "spread",
         description = {

@@ -24,12 +24,13 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 
 /**
- * Gives a topic queues in further broker groups. Each of them takes one entry, so it can be repeated after any failure.
+ * Adds queues for a topic to more broker groups. Each broker group applies the change as one log entry, so the
+ * operation can be retried after any failure.
  */
 public final class Spreading {
     private Spreading() {}
 
-    /** Why the topic cannot be spread; empty if it can. */
+    /** Returns why the topic cannot span more broker groups, or empty if it can. */
     public static Optional<String> problem(TopicInfo topic) {
         if (topic.getType() == TopicType.TOPIC_TYPE_FIFO) {
             return Optional.of("topic " + topic.getName() + " is of type fifo, and " + TopicChange.FIFO_IN_ONE);
@@ -41,10 +42,12 @@ public final class Spreading {
     }
 
     /**
-     * @param places broker groups that have the topic
-     * @param targets those that have not
-     * @param queues in each of them; empty for as many as the largest place has
-     * @return the new places
+     * Creates the topic, with its settings and consumer groups, in the target broker groups.
+     *
+     * @param places the broker groups that host the topic
+     * @param targets the broker groups to add
+     * @param queues the number of queues in each target; empty for the topic's largest count in any broker group
+     * @return the topic as created in each target
      */
     public static List<Part<TopicInfo>> spread(
             AdminClient admin,

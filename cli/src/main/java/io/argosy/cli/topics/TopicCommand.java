@@ -31,7 +31,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Topics. */
+/** {@code argosy topic}: creates, lists, describes, changes and deletes topics. */
 @Command(
         name = "topic",
         description = "Manages topics.",
@@ -47,13 +47,13 @@ import picocli.CommandLine.Parameters;
         footer = {"argosy topic create orders --queues 8", "argosy topic list"})
 public final class TopicCommand extends CommandGroup {
 
-    /** Empty if the broker group does not have it. */
+    /** Returns the topic's settings, or empty if the broker group does not host the topic. */
     static Optional<TopicInfo> find(AdminClient admin, Group where, String name) {
         return CommandFailure.unlessMissing(
                 () -> admin.at(where).describeTopic(name, false).getTopic());
     }
 
-    /** {@code argosy topic create}. */
+    /** {@code argosy topic create}: creates a topic in one or more broker groups. */
     @Command(
             name = "create",
             description = "Creates a topic. By default, one broker group hosts all queues of the topic. To use"
@@ -104,7 +104,7 @@ public final class TopicCommand extends CommandGroup {
                 description = "Succeed without changing anything if the topic already exists")
         private boolean ifNotExists;
 
-        /** The cluster takes 0 for its default, but a user who writes 0 does not mean that. */
+        /** Rejects explicit zeros, which the broker would interpret as "use the default". */
         @Override
         protected void checkWords() {
             CommandFailure.usageIf(queues != null && queues < TopicLimits.QUEUES_MIN, "--queues must be 1 or more");
@@ -141,7 +141,10 @@ public final class TopicCommand extends CommandGroup {
             common.show("Topic", topic.json(), () -> Table.of(ListTopics.FIELDS, topic.rows()));
         }
 
-        /** Those that have it already, and say so; else those that get it. */
+        /**
+         * Returns the broker groups that already host the topic, which will report that it exists. Otherwise selects
+         * the broker groups for the new topic.
+         */
         private List<Group> places(AdminClient admin, EachBrokerGroup each) {
             List<Group> candidates = each.groups(admin);
             int count = groups != null ? groups : brokerGroup.isGiven() ? candidates.size() : 1;
@@ -177,7 +180,11 @@ public final class TopicCommand extends CommandGroup {
                     .toList();
         }
 
-        /** @param share of the queues; 0 for the broker group's default */
+        /**
+         * Creates the topic in one broker group.
+         *
+         * @param share the number of queues in this broker group; 0 for its default
+         */
         private CreateTopicResponse create(AdminClient admin, Group where, int share) {
             CreateTopicRequest.Builder request = CreateTopicRequest.newBuilder()
                     .setName(name)
@@ -196,7 +203,7 @@ public final class TopicCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy topic describe}. */
+    /** {@code argosy topic describe}: shows a topic's queues and their offsets. */
     @Command(
             name = "describe",
             description = {

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Types and permissions of topics, as they are typed and shown. */
+/** Parses the {@code --type} and {@code --permission} options of topic commands. */
 final class TopicKinds {
 
     private static final String TYPE = "TOPIC_TYPE_";
@@ -37,7 +37,7 @@ final class TopicKinds {
                         value.name().startsWith(prefix) && !value.name().endsWith("UNSPECIFIED"));
     }
 
-    /** For the completion of shells. */
+    /** The shell completion candidates for {@code --type}. */
     static final class Types extends ArrayList<String> {
         private static final long serialVersionUID = 1L;
 
@@ -48,7 +48,7 @@ final class TopicKinds {
         }
     }
 
-    /** For the completion of shells. */
+    /** The shell completion candidates for {@code --permission}. */
     static final class Permissions extends ArrayList<String> {
         private static final long serialVersionUID = 1L;
 

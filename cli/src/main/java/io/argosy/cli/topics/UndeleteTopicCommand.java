@@ -14,7 +14,7 @@ import io.argosy.proto.v1.UndeleteResponse;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy topic undelete}. */
+/** {@code argosy topic undelete}: restores a topic that was deleted in the last 24 hours. */
 @Command(
         name = "undelete",
         description = {

@@ -10,7 +10,10 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code --when-full}, and how it is shown. */
+/**
+ * The {@code --when-full} option, which selects whether a full log deletes a topic's oldest messages or rejects new
+ * ones.
+ */
 final class WhenFullOption {
 
     private static final String DELETE_OLDEST = "delete-oldest";
@@ -26,12 +29,12 @@ final class WhenFullOption {
                     + "' keeps the unread messages and rejects new ones")
     private WhenFull wanted = WhenFull.WHEN_FULL_UNSPECIFIED;
 
-    /** Unspecified if the option is not given. */
+    /** Returns the selected policy, or UNSPECIFIED if the option was omitted. */
     WhenFull wanted() {
         return wanted;
     }
 
-    /** An older program does not know the setting, and creates the topic without it. */
+    /** Fails if the broker ignored the option. Older brokers create the topic without it. */
     void check(TopicInfo topic) {
         if (wanted == WhenFull.WHEN_FULL_REFUSE && topic.getWhenFull() != wanted) {
             throw CommandFailure.refused("topic " + topic.getName()
@@ -41,7 +44,7 @@ final class WhenFullOption {
         }
     }
 
-    /** For the completion of shells. */
+    /** The shell completion candidates for {@code --when-full}. */
     static final class Values extends ArrayList<String> {
         private static final long serialVersionUID = 1L;
 

@@ -1,4 +1,4 @@
-/** {@code argosy topic}. */
+/** The {@code argosy topic} commands, which create, inspect, change, delete and restore topics. */
 @NullMarked
 package io.argosy.cli.topics;
 

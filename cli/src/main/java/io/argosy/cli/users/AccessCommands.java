@@ -29,12 +29,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy cluster access}, {@code home} and {@code rekey}. */
+/** The security subcommands of {@code argosy cluster}: {@code access}, {@code home} and {@code rekey}. */
 public final class AccessCommands {
 
     private AccessCommands() {}
 
-    /** {@code argosy cluster access}. */
+    /** {@code argosy cluster access}: shows or changes the access control mode (off, log or on). */
     @Command(
             name = "access",
             description = {
@@ -112,7 +112,7 @@ public final class AccessCommands {
                     "the list of missing permissions overflowed, so clients may lack permissions that it does"
                             + " not show. Reset the list with 'argosy acl missing --forget' and let all clients run for"
                             + " a while. Alternatively, add" + anyway);
-            // Anybody can send such keys: they must not keep access control off.
+            // Anyone can send unknown access keys, so they must not prevent enabling access control.
             if (missing.size() < counted.rights().size()) {
                 common.say("warning: some clients use access keys that belong to no user. These clients are rejected"
                         + " from now on; 'argosy acl missing' lists their addresses");
@@ -120,7 +120,7 @@ public final class AccessCommands {
         }
     }
 
-    /** {@code argosy cluster home}. */
+    /** {@code argosy cluster home}: selects the broker group that handles all changes to users and permissions. */
     @Command(
             name = "home",
             description = {
@@ -152,7 +152,7 @@ public final class AccessCommands {
         }
     }
 
-    /** {@code argosy cluster rekey}. */
+    /** {@code argosy cluster rekey}: re-encrypts the users' secrets when the cluster secret is rotated. */
     @Command(
             name = "rekey",
             description = {
@@ -170,7 +170,7 @@ public final class AccessCommands {
         @ArgGroup(multiplicity = "1")
         private final Other other = new Other();
 
-        /** The secret beside that of --secret-file, or the two that it has. */
+        /** The mutually exclusive options that select the rotation step and the second cluster secret. */
         static final class Other {
             @Option(
                     names = "--end",
@@ -234,7 +234,10 @@ public final class AccessCommands {
             return ExitCodes.OK;
         }
 
-        /** Else that server would be alone once the others forget the older one. */
+        /**
+         * Fails if a reachable server lacks the new secret, because it would be cut off once the others drop the old
+         * secret.
+         */
         private void requireKnown(AdminClient admin, ClusterSecret newest) {
             Map<String, String> servers = new TreeMap<>();
             for (Group group : admin.groups()) {

@@ -36,7 +36,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** What users may do. */
+/** {@code argosy acl}: grants, revokes, lists and tests the permissions of users. */
 @Command(
         name = "acl",
         description = {
@@ -56,7 +56,7 @@ public final class AclCommand extends CommandGroup {
 
     private AclCommand() {}
 
-    /** A user and one right. */
+    /** The arguments that identify a permission: user, action and resource. */
     static final class Which {
 
         @Parameters(index = "0", paramLabel = "USER", description = "Name of the user, or '*' for all users")
@@ -107,7 +107,7 @@ public final class AclCommand extends CommandGroup {
                 .orElse("unknown");
     }
 
-    /** {@code argosy acl grant}. */
+    /** {@code argosy acl grant}: grants a permission to a user. */
     @Command(
             name = "grant",
             description = {
@@ -148,7 +148,7 @@ public final class AclCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy acl revoke}. */
+    /** {@code argosy acl revoke}: revokes a permission from a user. */
     @Command(
             name = "revoke",
             description = "Revokes a permission. Write the permission exactly as it was granted. Connected clients"
@@ -181,7 +181,7 @@ public final class AclCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy acl list}. */
+    /** {@code argosy acl list}: lists the granted permissions. */
     @Command(name = "list", description = "Lists the granted permissions.", footer = "argosy acl list shop")
     static final class ListAll extends OnCluster implements Runnable {
         @Parameters(
@@ -205,7 +205,7 @@ public final class AclCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy acl test}. */
+    /** {@code argosy acl test}: checks whether a user may perform an action on a resource. */
     @Command(
             name = "test",
             description = {
@@ -236,7 +236,7 @@ public final class AclCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy acl missing}. */
+    /** {@code argosy acl missing}: lists the permissions that clients recently needed but did not have. */
     @Command(
             name = "missing",
             description = {
@@ -322,7 +322,10 @@ public final class AclCommand extends CommandGroup {
                 .json("last", right -> Instant.ofEpochMilli(right.getLastMillis()))
                 .json("command", Missing::command);
 
-        /** Grants it; empty if the client showed no user. */
+        /**
+         * Returns the command that grants the missing permission, or empty if the client was not authenticated as a
+         * user.
+         */
         private static Optional<String> command(MissingRight right) {
             return right.getUser().isEmpty()
                     ? Optional.empty()
@@ -332,11 +335,11 @@ public final class AclCommand extends CommandGroup {
     }
 
     /**
-     * What clients of all replicas lack.
+     * The missing permissions reported by all replicas.
      *
-     * @param whole whether all replicas answered
-     * @param sinceMillis since when all of them count
-     * @param incomplete whether there were more since then than a replica can count
+     * @param whole whether all replicas responded
+     * @param sinceMillis the time since which every responding replica has been tracking
+     * @param incomplete whether a replica's list has overflowed
      */
     record Counted(List<MissingRight> rights, boolean whole, long sinceMillis, boolean incomplete) {
 
@@ -345,12 +348,16 @@ public final class AclCommand extends CommandGroup {
         }
     }
 
-    /** Whether the client's access key is none that the cluster has given out: anybody could have made it up. */
+    /** Returns whether the client used an access key that belongs to no user. */
     static boolean isOfUnknownKey(MissingRight right) {
         return new Identity(right.getUser(), right.getProblem()).isUnknownKey();
     }
 
-    /** @param forget whether to count from the beginning afterwards */
+    /**
+     * Collects the missing permissions from all replicas.
+     *
+     * @param forget whether the replicas clear their lists afterwards
+     */
     static Counted missing(AdminClient admin, CommonOptions common, boolean forget) {
         ListMissingRightsRequest request =
                 ListMissingRightsRequest.newBuilder().setForget(forget).build();
@@ -359,7 +366,8 @@ public final class AclCommand extends CommandGroup {
         List<ListMissingRightsResponse> answers =
                 said.stream().flatMap(each -> each.answer().stream()).toList();
         if (answers.isEmpty()) {
-            // An empty list would read as if nothing was missing. That the caller may not ask says more than silence.
+            // Fail, because an empty list would suggest that nothing is missing. Prefer a permission error to a
+            // connection error.
             throw said.stream()
                     .sorted(Comparator.comparing(each -> !each.refused()))
                     .flatMap(each -> each.failure().stream())

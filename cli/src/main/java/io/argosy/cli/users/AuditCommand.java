@@ -26,7 +26,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** What operators did. */
+/** {@code argosy audit}: shows the audit log. */
 @Command(
         name = "audit",
         description = "Shows the audit log.",
@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
         footer = "argosy audit list")
 public final class AuditCommand extends CommandGroup {
 
-    /** {@code argosy audit list}. */
+    /** {@code argosy audit list}: lists audit events, newest first. */
     @Command(
             name = "list",
             description = {
@@ -46,7 +46,7 @@ public final class AuditCommand extends CommandGroup {
             footer = {"argosy audit list --since 24h", "argosy audit list --kind logins"})
     static final class ListAll extends OnEachGroup {
 
-        /** Of one answer. */
+        /** The maximum number of events per response. */
         private static final int PAGE = 1000;
 
         @Option(
@@ -74,7 +74,7 @@ public final class AuditCommand extends CommandGroup {
                 })
         private Kind kind = Kind.CHANGES;
 
-        /** Of what is listed. */
+        /** The event categories that {@code --kind} accepts. */
         enum Kind {
             CHANGES,
             RIGHTS,
@@ -207,7 +207,9 @@ public final class AuditCommand extends CommandGroup {
             };
         }
 
-        /** A replica that stops while it works on a change cannot tell how that ended. */
+        /**
+         * Returns the event's outcome. It is unknown if, for example, the replica stopped while applying the change.
+         */
         private static String outcome(NotedChange change) {
             switch (change.getNote().getKind()) {
                 case NOTE_KIND_READ -> {

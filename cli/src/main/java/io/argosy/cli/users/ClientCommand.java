@@ -10,7 +10,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Producers and consumers. */
+/** {@code argosy client}: shows the producers and consumers that use the cluster. */
 @Command(
         name = "client",
         description = "Shows the producers and consumers that use the cluster.",
@@ -18,14 +18,14 @@ import picocli.CommandLine.Option;
         footer = "argosy client list")
 public final class ClientCommand extends CommandGroup {
 
-    /** Those that are connected, to any broker group. */
+    /** Returns the clients that are connected to any of the selected broker groups. */
     static List<ClientInfo> connected(AdminClient admin, EachBrokerGroup each) {
         return each.ask(admin, each.groups(admin), group -> admin.at(group).connectedClients("")).stream()
                 .flatMap(part -> part.answer().stream())
                 .toList();
     }
 
-    /** {@code argosy client list}. */
+    /** {@code argosy client list}: lists connected and recently disconnected clients. */
     @Command(
             name = "list",
             description = {

@@ -26,7 +26,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Namespaces of clients: which of them have topics and consumer groups of their own. */
+/** {@code argosy namespace}: manages isolated namespaces, each of which has its own topics and consumer groups. */
 @Command(
         name = "namespace",
         description = {
@@ -40,12 +40,12 @@ import picocli.CommandLine.Parameters;
         footer = "argosy namespace list")
 public final class NamespaceCommand extends CommandGroup {
 
-    /** As many names of clients as a message has. */
+    /** The maximum number of clients named in an error message. */
     private static final int NAMED_MAX = 5;
 
     private NamespaceCommand() {}
 
-    /** What both changes ask for. */
+    /** The arguments shared by {@code namespace create} and {@code namespace delete}. */
     static final class Which {
 
         @Parameters(paramLabel = "NAMESPACE", description = "Name of the namespace, as configured in its clients")
@@ -57,9 +57,10 @@ public final class NamespaceCommand extends CommandGroup {
         private boolean yes;
 
         /**
-         * Their topics become others at once: what they have not read stays under the old names.
+         * Fails if affected clients are connected, unless {@code --yes} was given. They would switch topics immediately
+         * and leave unread messages behind.
          *
-         * @param renamed of the namespace's clients, those whose names would mean something else
+         * @param renamed selects the namespace's clients whose topic and group names would resolve differently
          */
         private void requireNoClients(
                 AdminClient admin, CommonOptions common, SharedSettings shared, Predicate<ClientInfo> renamed) {
@@ -89,7 +90,7 @@ public final class NamespaceCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy namespace create}. */
+    /** {@code argosy namespace create}: isolates a namespace. */
     @Command(
             name = "create",
             description = {
@@ -124,7 +125,10 @@ public final class NamespaceCommand extends CommandGroup {
                             + "%NAME");
         }
 
-        /** Whether the client writes its namespace itself, as classic ones do: for it nothing changes. */
+        /**
+         * Returns whether the client adds the namespace prefix itself, as remoting clients do. Isolation does not
+         * affect such a client.
+         */
         private static boolean hasFullNames(ClientInfo client) {
             List<String> names = new ArrayList<>(client.getTopicsList());
             if (!client.getGroup().isEmpty()) {
@@ -150,7 +154,7 @@ public final class NamespaceCommand extends CommandGroup {
         return Json.object().put("name", name).put("separate", separate);
     }
 
-    /** {@code argosy namespace list}. */
+    /** {@code argosy namespace list}: lists the isolated namespaces and the namespaces of connected clients. */
     @Command(
             name = "list",
             description = "Lists the isolated namespaces, and any other namespaces that connected clients use.",
@@ -179,7 +183,7 @@ public final class NamespaceCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy namespace delete}. */
+    /** {@code argosy namespace delete}: ends the isolation of a namespace, and keeps its topics. */
     @Command(
             name = "delete",
             description = {

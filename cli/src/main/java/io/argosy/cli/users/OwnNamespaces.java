@@ -9,12 +9,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Tells what users try in namespaces of others. A user belongs where it has rights. */
+/**
+ * Maps each user to the namespaces in which it has permissions, to detect attempts to access other tenants' namespaces.
+ */
 final class OwnNamespaces {
 
     private final List<String> apart;
 
-    /** Empty names stand for what belongs to no namespace. */
+    /** The namespaces of each user. The empty string stands for resources outside any namespace. */
     private final Map<String, Set<String>> byUser = new HashMap<>();
 
     OwnNamespaces(ClusterSettings settings) {
@@ -24,13 +26,13 @@ final class OwnNamespaces {
                         .add(namespace(grant.getResource())));
     }
 
-    /** Whether the user has other rights there already, or none at all, so that nobody knows where it belongs. */
+    /** Returns whether the user already has permissions in the resource's namespace, or has no permissions at all. */
     boolean has(MissingRight right) {
         Set<String> own = byUser.getOrDefault(right.getUser(), Set.of());
         return own.isEmpty() || own.contains(namespace(right.getResource()));
     }
 
-    /** @param resource such as {@code topic:shop%orders} */
+    /** Returns the isolated namespace of a resource such as {@code topic:shop%orders}, or an empty string. */
     private String namespace(String resource) {
         String name = resource.substring(resource.indexOf(':') + 1);
         return apart.stream()

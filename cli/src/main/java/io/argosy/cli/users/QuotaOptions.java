@@ -12,14 +12,14 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** The quotas of a user, as operators give and read them. */
+/** The quota options of {@code argosy user alter}. Also formats a user's quotas for output. */
 final class QuotaOptions {
 
     private static final String NONE = "none";
 
     private final Map<Quota, Long> limits = new EnumMap<>(Quota.class);
 
-    /** 0 for none. */
+    /** Parses a positive quota, or {@code none} as 0. */
     private static final class Limit implements ITypeConverter<Long> {
 
         @Override
@@ -117,7 +117,7 @@ final class QuotaOptions {
         limits.forEach((quota, limit) -> quota.set(user, limit));
     }
 
-    /** Those that the user has. */
+    /** Returns the quotas that are set for the user, by JSON field name. */
     static Map<String, Long> json(User user) {
         Map<String, Long> quotas = new LinkedHashMap<>();
         for (Quota quota : Quota.values()) {
@@ -128,7 +128,7 @@ final class QuotaOptions {
         return quotas;
     }
 
-    /** Such as "messagesIn". */
+    /** Returns the quota's JSON field name, such as "messagesIn". */
     private static String jsonName(Quota quota) {
         String[] words = quota.label().split("-", 2);
         return words.length == 1

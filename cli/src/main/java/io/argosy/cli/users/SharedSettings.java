@@ -38,8 +38,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * What the whole cluster shares: read from all broker groups, changed at their home, which the first change makes of
- * the first group by name. Another change at the same time costs a second try.
+ * Reads and changes the cluster-wide settings: users, permissions and namespaces. Reads query all broker groups.
+ * Changes go to the home broker group, initially the first by name, and are retried if a concurrent change wins.
  */
 final class SharedSettings {
 
@@ -50,41 +50,48 @@ final class SharedSettings {
             .thenComparing(SettingsStamp::getHome)
             .thenComparingLong(SettingsStamp::getVersion);
 
-    /** Changes the settings; may be called more than once. */
+    /** A modification of the settings. It is applied again on each retry that finds changed settings. */
     @FunctionalInterface
     interface Edit {
         void apply(Editing editing);
     }
 
-    /** Settings that are being changed. */
+    /** A mutable copy of the settings, with operations that encrypt users' secrets. */
     static final class Editing {
         private final Sealing sealing;
         private final Set<ByteString> sealed;
         final ClusterSettings.Builder settings;
 
-        /** @param sealed in all tries of this change */
+        /**
+         * Copies the settings for one attempt.
+         *
+         * @param sealed the secrets encrypted by all attempts of this change
+         */
         private Editing(ClusterSettings settings, Sealing sealing, Set<ByteString> sealed) {
             this.settings = settings.toBuilder();
             this.sealing = sealing;
             this.sealed = sealed;
         }
 
-        /** A user's secret, for the table. */
+        /** Encrypts a user's secret for storage in the settings. */
         ByteString seal(byte[] userSecret) {
             if (settings.getUsersList().stream().allMatch(user -> user.getSecretsCount() == 0)) {
-                settings.clearLockedKeys(); // There is nothing that they open.
+                settings.clearLockedKeys(); // No stored secret needs the old encryption keys.
             }
             ByteString next = sealing.seal(settings, userSecret);
             sealed.add(next);
             return next;
         }
 
-        /** Whether the user has got its secret already: by a try of this change that was not answered. */
+        /**
+         * Returns whether an earlier attempt of this change, whose response was lost, has already stored the user's
+         * secret.
+         */
         boolean hasSealed(User user) {
             return user.getSecretsList().stream().anyMatch(sealed::contains);
         }
 
-        /** From now on the secret opens what the other one does, which is one of the cluster. */
+        /** Lets the cluster secret {@code next} decrypt the users' secrets, in addition to {@code known}. */
         void openWith(ClusterSecret next, ClusterSecret known) {
             SecretKeeper keeper = SecretKeeper.of(settings.build(), known)
                     .orElseThrow(() -> CommandFailure.refused(
@@ -99,8 +106,8 @@ final class SharedSettings {
         }
 
         /**
-         * From now on only the newest of the cluster's secrets opens those of users. They get a key of their own,
-         * because whoever had the older one may have kept the key of before.
+         * Re-encrypts the users' secrets so that only the newest cluster secret can decrypt them. Uses a new data key,
+         * because a holder of the old cluster secret may have kept the previous key.
          */
         void sealFor(ClusterSecret cluster) {
             SecureRandom random = new SecureRandom();
@@ -131,7 +138,7 @@ final class SharedSettings {
         }
     }
 
-    /** What one broker group has; empty if nothing. */
+    /** One broker group's copy of the settings. The table is empty if the broker group has none. */
     private record Part(Group group, Optional<SettingsTable> table, boolean enforcesTenantLimits) {}
 
     private final AdminClient admin;
@@ -146,26 +153,26 @@ final class SharedSettings {
         this.groups = admin.groups();
     }
 
-    /** For a command that only reads them. */
+    /** Reads the settings with a temporary admin client. */
     static ClusterSettings read(CommonOptions common) {
         try (AdminClient admin = common.admin()) {
             return new SharedSettings(admin, common).read();
         }
     }
 
-    /** For a command that only changes them. */
+    /** Changes the settings with a temporary admin client. */
     static ClusterSettings change(CommonOptions common, Edit edit) {
         try (AdminClient admin = common.admin()) {
             return new SharedSettings(admin, common).change(edit);
         }
     }
 
-    /** The newest that any broker group has. */
+    /** Returns the newest settings of any broker group. */
     ClusterSettings read() {
         return content(newest(parts()));
     }
 
-    /** Fails if a broker group cannot be asked, or cannot keep such settings yet. */
+    /** Fails if a broker group is unreachable or does not support cluster-wide settings yet. */
     void requireAll() {
         parts();
         if (!silent.isEmpty()) {
@@ -192,7 +199,7 @@ final class SharedSettings {
                 }
             } catch (CommandFailure e) {
                 if (!admin.hasSecret() && e.isRefused()) {
-                    throw e; // The user lacks the right, wherever it asks.
+                    throw e; // The user lacks the permission, so every broker group would reject the request.
                 }
                 silent.add(new CommandFailure(
                         e.exitCode(),
@@ -237,10 +244,10 @@ final class SharedSettings {
         }
     }
 
-    /** Changes them, and waits until all broker groups have that. */
+    /** Applies the edit, and waits briefly until all replicas have the new settings. */
     ClusterSettings change(Edit edit) {
         long startNanos = System.nanoTime();
-        // What was made of which state. A leader may take any of them, and die before it can say so.
+        // The edited settings by original settings. A leader may commit any of them and fail before it responds.
         Map<ClusterSettings, ClusterSettings> sent = new HashMap<>();
         Set<ByteString> sealed = new HashSet<>();
         Optional<CommandFailure> failure = Optional.empty();
@@ -248,7 +255,7 @@ final class SharedSettings {
             List<Part> parts = parts();
             Optional<SettingsTable> table = newest(parts);
             if (table.isEmpty() && !silent.isEmpty()) {
-                throw silent.get(0); // It may have some.
+                throw silent.get(0); // The unreachable broker group may have settings.
             }
             ClusterSettings before = content(table);
             boolean again = !sent.isEmpty();
@@ -256,7 +263,7 @@ final class SharedSettings {
                     ? before
                     : sent.computeIfAbsent(before, state -> edited(state, edit, sealed));
             if (next.equals(before)) {
-                if (again) { // An earlier try has done it.
+                if (again) { // An earlier attempt has applied the change.
                     table.map(SettingsTable::getStamp).ifPresent(this::awaitCopies);
                 }
                 return before;
@@ -292,7 +299,10 @@ final class SharedSettings {
         }
     }
 
-    /** The home group checks only its own feature level, and not at all if it runs an older version. */
+    /**
+     * Fails if the change adds tenant limits that some broker group cannot enforce. The home group checks only its own
+     * feature level, and not at all if it runs an older version.
+     */
     private static void requireEnforced(ClusterSettings before, ClusterSettings next, List<Part> parts) {
         if (!SettingsRules.addsTenantLimits(before, next)) {
             return;
@@ -313,7 +323,7 @@ final class SharedSettings {
         return editing.settings.build();
     }
 
-    /** Whether another leader may take the change, or has done so. */
+    /** Returns whether to retry: the failure is transient, or the outcome is unknown. */
     private static boolean mayPass(CommandFailure failure) {
         return failure.isPassing() || failure.isOutcomeUnknown();
     }
@@ -323,10 +333,10 @@ final class SharedSettings {
     }
 
     /**
-     * From now on the group takes all changes. A home that has a leader gives that up itself, so that no change of the
-     * same moment is lost.
+     * Makes {@code next} the home broker group. If the current home has a leader, that leader commits the move, so that
+     * no concurrent change is lost.
      *
-     * @param replace users and rights of other clusters go, for those of this group
+     * @param replace whether the users and permissions of {@code next} overwrite those of all other broker groups
      */
     void moveTo(Group next, boolean replace) {
         List<Part> parts = parts();
@@ -375,7 +385,10 @@ final class SharedSettings {
         awaitCopies(stamp);
     }
 
-    /** Without a leader the home cannot give its role up. Then the next one takes it: the higher era wins. */
+    /**
+     * Commits the move at the current home. If that home has no leader, commits it at the new home instead, whose
+     * higher era takes precedence.
+     */
     private boolean handOver(Group home, Group next, SettingsTable moved, OptionalLong changed) {
         try {
             return bring(home, moved, changed);
@@ -387,7 +400,10 @@ final class SharedSettings {
         }
     }
 
-    /** All at once, so that those without a leader cost the time of one. */
+    /**
+     * Writes the settings to the other broker groups in parallel, so that the timeouts of leaderless groups do not add
+     * up.
+     */
     private void bringTo(List<Group> others, SettingsTable moved) {
         admin.atOnce(others, group -> problem(group, moved)).stream()
                 .flatMap(answer -> answer.get().stream())
@@ -396,7 +412,11 @@ final class SharedSettings {
 
     private Optional<String> problem(Group group, SettingsTable moved) {
         try {
-            var unused = bring(group, moved, OptionalLong.empty()); // It may have copied them already.
+            var unused = bring(
+                    group,
+                    moved,
+                    OptionalLong
+                            .empty()); // A conflict is harmless: the broker group may have copied the settings already.
             return Optional.empty();
         } catch (CommandFailure e) {
             if (!mayPass(e)) {
@@ -408,11 +428,13 @@ final class SharedSettings {
         }
     }
 
-    /** Tries for as long as the group may get a leader. Returns false if another change came first. */
+    /**
+     * Writes the settings to a broker group, retrying while it has no leader. Returns false if a concurrent change won.
+     */
     private boolean bring(Group where, SettingsTable table, OptionalLong changed) {
         return admin.patiently(
                         () -> replace(where, table.getStamp(), table.getContent(), changed), SharedSettings::mayPass)
-                // An earlier try may have done it.
+                // An earlier attempt may have succeeded.
                 || describe(where).getTable().getStamp().equals(table.getStamp());
     }
 
@@ -442,7 +464,7 @@ final class SharedSettings {
                         + " cluster home GROUP'"));
     }
 
-    /** Returns false if another change came first. */
+    /** Replaces the settings with a compare-and-set on the version. Returns false if a concurrent change won. */
     private boolean replace(Group where, SettingsStamp stamp, ByteString content, OptionalLong changed) {
         ReplaceSettingsRequest.Builder request = ReplaceSettingsRequest.newBuilder()
                 .setTable(SettingsTable.newBuilder().setStamp(stamp).setContent(content));
@@ -451,7 +473,10 @@ final class SharedSettings {
                 .getOutdated();
     }
 
-    /** Names the replicas that judge by older ones for longer than usual: a client may be connected to any. */
+    /**
+     * Waits up to five seconds until every replica has the settings, then reports those that do not. Their clients are
+     * still authorized with the old settings.
+     */
     private void awaitCopies(SettingsStamp stamp) {
         long endNanos = System.nanoTime() + COPIED_NANOS;
         List<Said<DescribeSettingsResponse>> late;
@@ -470,7 +495,7 @@ final class SharedSettings {
             }
             LockSupport.parkNanos(PAUSE_NANOS);
         } while (System.nanoTime() - endNanos < 0
-                // One that is down may stay so.
+                // Do not wait for replicas that are down.
                 && late.stream()
                         .anyMatch(said ->
                                 said.replica().connected() || said.answer().isPresent()));
@@ -482,7 +507,7 @@ final class SharedSettings {
                                 .toList()));
     }
 
-    /** Every replica of the cluster, asked at once. */
+    /** Queries all broker groups in parallel, and returns the responses of all their replicas. */
     <T> List<Said<T>> everywhere(Function<Group, List<Said<T>>> ask) {
         return AtOnce.ask(groups, ask).stream()
                 .map(Supplier::get)

@@ -42,7 +42,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Users of the cluster: each is an access key and a secret, for clients of any language. */
+/** {@code argosy user}: manages users. Clients authenticate with the user's name as access key, and a secret. */
 @Command(
         name = "user",
         description = {
@@ -60,13 +60,13 @@ import picocli.CommandLine.Parameters;
         footer = {"argosy user create shop", "argosy user list"})
 public final class UserCommand extends CommandGroup {
 
-    /** Of a secret that the command makes. */
+    /** The number of random bytes in a generated secret. */
     private static final int SECRET_BYTES = 24;
 
-    /** Of one that cannot be guessed. */
+    /** The minimum length of a supplied secret that causes no warning. */
     private static final int SECRET_CHARACTERS_GOOD = 16;
 
-    /** One for a change of the secret without an outage. */
+    /** The maximum number of secrets per user. The second secret allows rotation without downtime. */
     private static final int SECRETS_MAX = 2;
 
     private static final String REMOTING_ADMIN =
@@ -74,7 +74,7 @@ public final class UserCommand extends CommandGroup {
 
     private UserCommand() {}
 
-    /** The secret of a user: one that exists, or a new one. */
+    /** The {@code --secret-from} option, which supplies a user's secret instead of generating one. */
     static final class GivenSecret {
 
         @Option(
@@ -84,7 +84,7 @@ public final class UserCommand extends CommandGroup {
                         + " use (default: generate a new secret)")
         private @Nullable Path file;
 
-        /** As it was given, without white space at its end; else random. */
+        /** Returns the secret from the file without trailing whitespace, or a random secret if no file was given. */
         String get(CommonOptions common) {
             if (file == null) {
                 byte[] random = new byte[SECRET_BYTES];
@@ -110,7 +110,7 @@ public final class UserCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy user create}. */
+    /** {@code argosy user create}: creates a user and prints its secret. */
     @Command(
             name = "create",
             description = "Creates a user and prints its secret. Save the secret, because it cannot be shown again.",
@@ -156,7 +156,10 @@ public final class UserCommand extends CommandGroup {
         }
     }
 
-    /** A secret that was made is told in any case in which the cluster may have it: it cannot be read again. */
+    /**
+     * Applies an edit that stores a secret. If the outcome is unknown, the error includes a generated secret, because
+     * it cannot be retrieved later.
+     */
     private static void bring(CommonOptions common, String secret, GivenSecret given, SharedSettings.Edit edit) {
         try {
             SharedSettings.change(common, edit);
@@ -184,7 +187,7 @@ public final class UserCommand extends CommandGroup {
                         + (given.isGiven() ? "" : "secret key  " + secret + "   (shown only now)" + newline));
     }
 
-    /** {@code argosy user list}. */
+    /** {@code argosy user list}: lists the users with their permission counts, quotas and client addresses. */
     @Command(
             name = "list",
             description = {
@@ -203,7 +206,7 @@ public final class UserCommand extends CommandGroup {
             Map<String, Long> olderSecrets = new HashMap<>();
             try (AdminClient admin = common.admin()) {
                 settings = new SharedSettings(admin, common).read();
-                // A broker group that is down leaves out addresses, and no user.
+                // An unreachable broker group makes only the address counts incomplete, not the user list.
                 ClientCommand.connected(admin, new EachBrokerGroup(common::say))
                         .forEach(client -> addresses
                                 .computeIfAbsent(client.getUser(), user -> new HashSet<>())
@@ -226,7 +229,11 @@ public final class UserCommand extends CommandGroup {
             common.output().list("User", rows, FIELDS);
         }
 
-        /** @param older milliseconds since a client used the older one of two secrets */
+        /**
+         * The table row of one user.
+         *
+         * @param older the milliseconds since a client last used the older of two secrets
+         */
         private record Row(User user, long rights, int addresses, Optional<Long> older) {
 
             String secrets() {
@@ -263,7 +270,7 @@ public final class UserCommand extends CommandGroup {
             .json("quotas", QuotaOptions::json)
             .json("remotingAdmin", user -> !user.getRemotingAdminDisabled());
 
-    /** {@code argosy user alter}. */
+    /** {@code argosy user alter}: changes a user's status or quotas, or revokes its certificates. */
     @Command(
             name = "alter",
             description = {
@@ -333,7 +340,7 @@ public final class UserCommand extends CommandGroup {
             });
         }
 
-        /** Certificates know no less. */
+        /** Parses a time and truncates it to seconds, the precision of certificate validity. */
         private static Instant seconds(String text) {
             return (text.equals("now") ? Optional.of(Instant.now()) : PastTime.of(text))
                     .orElseThrow(() -> CommandFailure.usage(
@@ -342,7 +349,7 @@ public final class UserCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy user secret}. */
+    /** {@code argosy user secret}: rotates a user's secret. */
     @Command(
             name = "secret",
             description = {
@@ -389,7 +396,7 @@ public final class UserCommand extends CommandGroup {
         }
     }
 
-    /** {@code argosy user delete}. */
+    /** {@code argosy user delete}: deletes a user and its permissions. */
     @Command(
             name = "delete",
             description = "Deletes a user and its permissions. Its clients are rejected immediately.",
@@ -432,7 +439,7 @@ public final class UserCommand extends CommandGroup {
                 : "its quotas apply once access control is on: 'argosy cluster access on'" + System.lineSeparator();
     }
 
-    /** Index in the table. */
+    /** Returns the user's index in the settings, or fails if the user does not exist. */
     private static int at(ClusterSettings settings, String name) {
         int at = find(settings, name);
         if (at < 0) {

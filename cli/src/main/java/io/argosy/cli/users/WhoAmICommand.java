@@ -7,7 +7,7 @@ import io.argosy.cli.connection.OnCluster;
 import io.argosy.proto.v1.DescribeCallerResponse;
 import picocli.CommandLine.Command;
 
-/** {@code argosy user whoami}. */
+/** {@code argosy user whoami}: shows the authenticated user and its permissions. */
 @Command(
         name = "whoami",
         description = "Shows which user your commands authenticate as, and the permissions of that user.",

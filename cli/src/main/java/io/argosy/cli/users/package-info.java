@@ -1,6 +1,6 @@
 /**
- * Who uses the cluster: {@code argosy user}, {@code acl}, {@code namespace}, {@code client}, and {@code audit},
- * which tells what they changed.
+ * The commands for users, permissions and clients: {@code argosy user}, {@code acl}, {@code namespace}, {@code client}
+ * and {@code audit}, and the security subcommands of {@code argosy cluster}.
  */
 @NullMarked
 package io.argosy.cli.users;
