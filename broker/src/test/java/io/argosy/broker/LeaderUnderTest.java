@@ -3,7 +3,10 @@ package io.argosy.broker;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.api.CallContext;
+import io.argosy.broker.leader.core.Access;
 import io.argosy.broker.leader.core.Proposals;
+import io.argosy.broker.leader.core.TopicUse;
+import io.argosy.broker.leader.publish.OtherPlaces;
 import io.argosy.broker.leader.publish.PublishCompact;
 import io.argosy.broker.leader.publish.SendMessage;
 import io.argosy.broker.leader.publish.TopicDoor;
@@ -30,6 +33,7 @@ import io.argosy.broker.state.store.BrokerStateMachine;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.topic.Topics;
 import io.argosy.broker.state.topic.Topics.AutoCreate;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendMessageResponse;
@@ -131,7 +135,7 @@ public final class LeaderUnderTest {
         if (call.isEmpty()) {
             call = Optional.of(new SendHandler(new SendMessage(
                     proposals,
-                    new TopicDoor(proposals, topics, autoCreate, CreateTopic.RETENTION_DEFAULT, gate(), clock),
+                    topicDoor(proposals, topics, autoCreate, gate(), clock),
                     new Delays("g1", features, waiting, () -> true),
                     clock)));
         }
@@ -177,7 +181,7 @@ public final class LeaderUnderTest {
     public PublishCompact publishCompact() {
         return new PublishCompact(
                 proposals,
-                new TopicDoor(proposals, topics, autoCreate, CreateTopic.RETENTION_DEFAULT, gate(), clock),
+                topicDoor(proposals, topics, autoCreate, gate(), clock),
                 features,
                 new Delays("g1", features, waiting, () -> true),
                 clock);
@@ -248,5 +252,10 @@ public final class LeaderUnderTest {
                 throw new UncheckedIOException(e);
             }
         }
+    }
+
+    /** Returns the topic resolver of a single broker group without access control. */
+    public static TopicDoor topicDoor(Proposals proposals, TopicTable topics, Topics.AutoCreate autoCreate, WriteGate gate, InstantSource clock) {
+        return new TopicDoor(proposals, topics, new TopicUse(topics, Access.OPEN), autoCreate, CreateTopic.RETENTION_DEFAULT, OtherPlaces.NONE, () -> false, gate, clock);
     }
 }

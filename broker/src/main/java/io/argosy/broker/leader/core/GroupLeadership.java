@@ -19,7 +19,7 @@ public final class GroupLeadership implements Leadership {
 
     // Written under the monitor by the Raft loop and the applier thread; read by any thread.
     private volatile View view = View.NONE;
-    private volatile Role role = Role.FOLLOWER;
+    private Role role = Role.FOLLOWER;
     private long appliedTerm;
 
     public GroupLeadership(ReplicaId self) {
@@ -31,10 +31,7 @@ public final class GroupLeadership implements Leadership {
         return view;
     }
 
-    /** Returns the Raft role as of the last role change, for metrics. */
-    Role role() {
-        return role;
-    }
+
 
     @Override
     public void onChange(Runnable listener) {

@@ -18,7 +18,7 @@ import java.util.function.Function;
  * Proposes the leader's commands to the Raft log. The proposer receives the state machine's result of the command, or
  * the reason why the command was not applied.
  */
-public final class Proposals {
+public record Proposals(RaftNode raft, Proposals.Results results) {
 
     /**
      * Looks up the result of an applied entry. Valid on the applier thread, directly after the batch that contains the
@@ -105,13 +105,8 @@ public final class Proposals {
         }
     }
 
-    private final RaftNode raft;
-    private final Results results;
 
-    public Proposals(RaftNode raft, Results results) {
-        this.raft = raft;
-        this.results = results;
-    }
+
 
     /** Proposes a command whose result the caller does not need. */
     public void propose(Command command, Consumer<Outcome<Object>> listener) {

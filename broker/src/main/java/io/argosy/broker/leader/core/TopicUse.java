@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  * exists and allows the operation, and that the caller has the permission. A failed check throws a {@link BrokerError}.
  * Thread-safe.
  */
-public final class TopicUse {
+public record TopicUse(Topics topics, Access access) {
 
     /** The operation for which a topic is resolved. */
     public enum Use {
@@ -40,13 +40,8 @@ public final class TopicUse {
         }
     }
 
-    private final Topics topics;
-    private final Access access;
 
-    public TopicUse(Topics topics, Access access) {
-        this.topics = topics;
-        this.access = access;
-    }
+
 
     /** Returns the topic, or throws if it does not exist. */
     public TopicView get(Caller caller, Use use, String name) {

@@ -201,13 +201,13 @@ final class MessageRules {
                         && text(bytes, position, length).isBlank());
     }
 
-    private static String text(ByteBuffer bytes, int position, int length) {
+    static String text(ByteBuffer bytes, int position, int length) {
         byte[] copy = new byte[length];
         bytes.get(position, copy);
         return new String(copy, StandardCharsets.UTF_8);
     }
 
-    private static Optional<BrokerError> refusal(ErrorCode code, String reason) {
+    static Optional<BrokerError> refusal(ErrorCode code, String reason) {
         return Optional.of(new BrokerError(code, reason));
     }
 }

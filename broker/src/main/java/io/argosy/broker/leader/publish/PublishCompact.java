@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.publish;
 
+import static io.argosy.broker.leader.publish.MessageRules.refusal;
+
 import io.argosy.broker.api.BatchPublisher;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
@@ -36,7 +38,8 @@ import java.util.stream.IntStream;
  * Publishes compact batches at the leader: validates each batch, stamps it with the time and the topic ID, and proposes
  * its bytes without re-encoding them. Thread-safe.
  */
-public final class PublishCompact implements BatchPublisher {
+public record PublishCompact(
+            Proposals proposals, TopicDoor topics, FeatureLevel features, Delays delays, InstantSource clock) implements BatchPublisher {
 
     /**
      * The size limit of a batch with message groups, after expansion: pull consumers receive the whole batch at once,
@@ -63,20 +66,8 @@ public final class PublishCompact implements BatchPublisher {
      */
     private static final int MULTI_BYTES_MAX = 32 << 10;
 
-    private final Proposals proposals;
-    private final TopicDoor topics;
-    private final FeatureLevel features;
-    private final Delays delays;
-    private final InstantSource clock;
 
-    public PublishCompact(
-            Proposals proposals, TopicDoor topics, FeatureLevel features, Delays delays, InstantSource clock) {
-        this.proposals = proposals;
-        this.topics = topics;
-        this.features = features;
-        this.delays = delays;
-        this.clock = clock;
-    }
+
 
     /** Publishes a batch in a log entry of its own. */
     private void publish(
@@ -188,51 +179,51 @@ public final class PublishCompact implements BatchPublisher {
     private static Optional<BrokerError> broken(ByteBuffer payload, Supplier<Optional<BrokerError>> authorization) {
         CompactBatch.Checked checked = CompactBatch.check(payload);
         if (checked instanceof CompactBatch.Checked.Broken broken) {
-            return Optional.of(new BrokerError(ErrorCode.MESSAGE_CORRUPTED, broken.problem()));
+            return refusal(ErrorCode.MESSAGE_CORRUPTED, broken.problem());
         }
         CompactBatch.Checked.Sound sound = (CompactBatch.Checked.Sound) checked;
         if (sound.shortestBodyBytes() == 0) {
-            return Optional.of(new BrokerError(ErrorCode.MESSAGE_BODY_EMPTY, "a body is empty"));
+            return refusal(ErrorCode.MESSAGE_BODY_EMPTY, "a body is empty");
         }
         if (sound.longestBodyBytes() > ClientPort.BODY_BYTES_MAX) {
-            return Optional.of(new BrokerError(
+            return refusal(
                     ErrorCode.MESSAGE_BODY_TOO_LARGE,
                     "a body has " + sound.longestBodyBytes() + " bytes, at most " + ClientPort.BODY_BYTES_MAX
-                            + " are allowed"));
+                            + " are allowed");
         }
         if (payload.remaining() > ClientPort.REQUEST_BYTES_MAX) {
-            return Optional.of(new BrokerError(
+            return refusal(
                     ErrorCode.PAYLOAD_TOO_LARGE,
                     "the batch has " + payload.remaining() + " bytes, at most " + ClientPort.REQUEST_BYTES_MAX
-                            + " are allowed"));
+                            + " are allowed");
         }
-        if (sound.batch().hasGroups() && Expansion.bytesMax(sound.batch()) > EXPANDED_BYTES_MAX) {
-            return Optional.of(new BrokerError(
+        CompactBatch batch = sound.batch();
+if (batch.hasGroups() && Expansion.bytesMax(batch) > EXPANDED_BYTES_MAX) {
+            return refusal(
                     ErrorCode.PAYLOAD_TOO_LARGE,
-                    "as single messages the batch may take " + Expansion.bytesMax(sound.batch()) + " bytes, at most "
-                            + EXPANDED_BYTES_MAX + " are allowed with message groups"));
+                    "as single messages the batch may take " + Expansion.bytesMax(batch) + " bytes, at most "
+                            + EXPANDED_BYTES_MAX + " are allowed with message groups");
         }
-        if (sound.batch().waits()
-                && sound.batch().bornHost().getBytes(StandardCharsets.UTF_8).length > HOST_BYTES_MAX) {
-            return Optional.of(new BrokerError(
+        if (batch.waits()
+                && batch.bornHost().getBytes(StandardCharsets.UTF_8).length > HOST_BYTES_MAX) {
+            return refusal(
                     ErrorCode.MESSAGE_PROPERTIES_TOO_LARGE,
                     "the host name must be at most " + HOST_BYTES_MAX
-                            + " bytes in a batch of half or delayed messages"));
+                            + " bytes in a batch of half or delayed messages");
         }
         // Checked once, before it is stored: a batch that cannot be decompressed would block all consumers of its
         // queue.
-        if (sound.batch().codec() != BodyCodec.NONE) {
+        if (batch.codec() != BodyCodec.NONE) {
             Optional<BrokerError> unauthorized = authorization.get();
             if (unauthorized.isPresent()) {
                 return unauthorized;
             }
-            if (sound.batch().openBodies().isEmpty()) {
-                return Optional.of(
-                        new BrokerError(ErrorCode.MESSAGE_CORRUPTED, "the message bodies cannot be decompressed"));
+            if (batch.openBodies().isEmpty()) {
+                return refusal(ErrorCode.MESSAGE_CORRUPTED, "the message bodies cannot be decompressed");
             }
         }
-        return sound.batch().hasAttributes() || sound.batch().hasGroups()
-                ? brokenAttributes(sound.batch())
+        return batch.hasAttributes() || batch.hasGroups()
+                ? brokenAttributes(batch)
                 : Optional.empty();
     }
 
@@ -261,14 +252,14 @@ public final class PublishCompact implements BatchPublisher {
                     cursor.propertiesLength(),
                     cursor.systemPosition(),
                     cursor.systemLength())) {
-                return Optional.of(new BrokerError(
+                return refusal(
                         ErrorCode.MESSAGE_CORRUPTED,
-                        "attributes of message " + cursor.ordinal() + ": " + scan.problem()));
+                        "attributes of message " + cursor.ordinal() + ": " + scan.problem());
             }
             if (batch.hasGroups() ? scan.groupHash() == 0 : scan.messageGroup().isPresent()) {
-                return Optional.of(new BrokerError(
+                return refusal(
                         ErrorCode.MESSAGE_CORRUPTED,
-                        "message " + cursor.ordinal() + " and its batch do not agree whether it has a message group"));
+                        "message " + cursor.ordinal() + " and its batch do not agree whether it has a message group");
             }
             Optional<BrokerError> refusal = MessageRules.brokenAttributes(scan);
             if (refusal.isPresent()) {

@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.publish;
 
+import static io.argosy.broker.leader.publish.MessageRules.refusal;
+
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
@@ -109,9 +111,9 @@ public final class SendMessage implements Publisher {
         /** Scans the messages. Returns an error of the whole request; an error of one message is kept with it. */
         private Optional<BrokerError> readRequest() {
             if (request.messages().size() > ClientPort.MESSAGES_MAX) {
-                return Optional.of(new BrokerError(
+                return refusal(
                         ErrorCode.PAYLOAD_TOO_LARGE,
-                        "the request has more than " + ClientPort.MESSAGES_MAX + " messages; send smaller batches"));
+                        "the request has more than " + ClientPort.MESSAGES_MAX + " messages; send smaller batches");
             }
             MessageScan scan = new MessageScan();
             int topicPosition = 0;
@@ -133,7 +135,7 @@ public final class SendMessage implements Publisher {
         }
 
         private Optional<BrokerError> corrupted(String reason) {
-            return Optional.of(new BrokerError(ErrorCode.MESSAGE_CORRUPTED, reason));
+            return refusal(ErrorCode.MESSAGE_CORRUPTED, reason);
         }
 
         private boolean allRefused() {
@@ -193,10 +195,10 @@ public final class SendMessage implements Publisher {
         private Optional<BrokerError> missingQueue(SentMessage message, TopicView topic) {
             return sender == 0 || message.isOrdered() || message.queueId <= 0 || topic.hasQueue(message.queueId)
                     ? Optional.empty()
-                    : Optional.of(new BrokerError(
+                    : refusal(
                             ErrorCode.NOT_FOUND,
                             "topic " + topic.name() + " has no queue " + message.queueId + "; its queues are 0 to "
-                                    + (topic.queueCount() - 1)));
+                                    + (topic.queueCount() - 1));
         }
 
         /**
@@ -262,8 +264,8 @@ public final class SendMessage implements Publisher {
                 }
             }
             Part part = new Part(message);
-            parts.add(part);
-            return part;
+parts.add(part);
+return part;
         }
 
         private void propose(TopicView topic, Part part, Producer producer, long nowMillis) {

@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.publish;
 
+import static io.argosy.broker.leader.publish.MessageRules.refusal;
+
 import io.argosy.broker.api.AtomicPublisher;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
@@ -10,6 +12,7 @@ import io.argosy.broker.leader.core.Proposals.Outcome;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.Release;
+import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.message.MessageScan;
@@ -25,6 +28,7 @@ import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -99,7 +103,7 @@ public final class SendTogether implements AtomicPublisher {
                 }
                 SentMessage message =
                         new SentMessage(scan, i, Namespaces.join(context.namespace(), scan.topic()), false);
-                Optional<BrokerError> broken = message.refusal.or(() -> untimely(message));
+                Optional<BrokerError> broken = message.refusal.or(() -> message.until.flatMap(until -> refusal(ErrorCode.UNSUPPORTED, "an atomic send cannot contain a delayed or transactional message")));
                 if (broken.isPresent()) {
                     return refusal(
                             broken.get().code(),
@@ -122,15 +126,9 @@ public final class SendTogether implements AtomicPublisher {
                                     + " are allowed in an atomic send");
         }
 
-        private static Optional<BrokerError> untimely(SentMessage message) {
-            return message.until.isPresent()
-                    ? refusal(ErrorCode.UNSUPPORTED, "an atomic send cannot contain a delayed or transactional message")
-                    : Optional.empty();
-        }
 
-        private static Optional<BrokerError> refusal(ErrorCode code, String reason) {
-            return Optional.of(new BrokerError(code, reason));
-        }
+
+
 
         void findTopics() {
             Set<String> names = new HashSet<>();
@@ -150,7 +148,7 @@ public final class SendTogether implements AtomicPublisher {
                 return;
             }
             String name = names.next();
-            topicDoor.find(context, name, found -> {
+            topicDoor.find(context, name, TopicType.NORMAL, found -> {
                 if (found instanceof Outcome.Done<TopicView> topic) {
                     topics.put(name, topic.result());
                     findNext(names);
@@ -164,7 +162,7 @@ public final class SendTogether implements AtomicPublisher {
             int any = roundRobin.getAndIncrement();
             for (SentMessage message : messages) {
                 TopicView topic =
-                        Optional.ofNullable(topics.get(message.topicName)).orElseThrow();
+                        Objects.requireNonNull(topics.get(message.topicName));
                 Optional<BrokerError> misplaced = MessageRules.misplaced(message.isOrdered(), topic);
                 if (misplaced.isPresent()) {
                     completion.reject(misplaced.get());
@@ -205,8 +203,8 @@ public final class SendTogether implements AtomicPublisher {
             List<Release.Place> places = new ArrayList<>();
             int count = 0;
             for (int i = 0; i < messages.size(); i++) {
-                SentMessage message = messages.get(i);
-                batch.add(message.bytes, message.position, message.length, message.tagHash);
+SentMessage message = messages.get(i);
+batch.add(message.bytes, message.position, message.length, message.tagHash);
                 count++;
                 boolean last = i + 1 == messages.size()
                         || messages.get(i + 1).topicId != message.topicId

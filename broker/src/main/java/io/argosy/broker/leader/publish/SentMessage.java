@@ -6,7 +6,6 @@ import io.argosy.broker.state.command.Until;
 import io.argosy.broker.state.message.MessageScan;
 import io.argosy.broker.state.message.SystemFields;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /** One message of a send request: its location in the request's bytes, and its result. */
@@ -90,8 +89,6 @@ final class SentMessage {
     }
 
     String id() {
-        byte[] id = new byte[idLength];
-        bytes.get(idPosition, id);
-        return new String(id, StandardCharsets.UTF_8);
-    }
+ return MessageRules.text(bytes, idPosition, idLength);
+}
 }

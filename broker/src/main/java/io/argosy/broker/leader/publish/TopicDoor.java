@@ -3,7 +3,6 @@ package io.argosy.broker.leader.publish;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.ErrorCode;
-import io.argosy.broker.leader.core.Access;
 import io.argosy.broker.leader.core.Proposals;
 import io.argosy.broker.leader.core.Proposals.Outcome;
 import io.argosy.broker.leader.core.TopicUse;
@@ -53,25 +52,7 @@ public final class TopicDoor {
     private final InstantSource clock;
     private final LongAdder lookups = new LongAdder();
 
-    /** Creates a resolver for a single broker group without access control. */
-    public TopicDoor(
-            Proposals proposals,
-            TopicTable topics,
-            AutoCreate autoCreate,
-            Duration retention,
-            WriteGate gate,
-            InstantSource clock) {
-        this(
-                proposals,
-                topics,
-                new TopicUse(topics, Access.OPEN),
-                autoCreate,
-                retention,
-                OtherPlaces.NONE,
-                () -> false,
-                gate,
-                clock);
-    }
+
 
     /**
      * @param retention the retention period of auto-created topics
@@ -127,9 +108,7 @@ public final class TopicDoor {
         }
     }
 
-    void find(Caller caller, String name, Consumer<Outcome<TopicView>> listener) {
-        find(caller, name, TopicType.NORMAL, listener);
-    }
+
 
     /**
      * Finds or auto-creates the topic. Calls the listener once: immediately, on the applier thread, or on a thread of

@@ -26,22 +26,11 @@ import java.util.stream.Stream;
  * group, so a user's quota counts all that the user would be allowed to create (ADR 34). Retry and dead-letter topics
  * count as their consumer group. Any thread.
  */
-public final class CreationQuotas implements Access {
+public record CreationQuotas(
+            ClientRights rights, UserQuotas quotas, Topics topics, AppliedProgress groups, LongSupplier nanoClock) implements Access {
 
-    private final ClientRights rights;
-    private final UserQuotas quotas;
-    private final Topics topics;
-    private final AppliedProgress groups;
-    private final LongSupplier nanoClock;
 
-    public CreationQuotas(
-            ClientRights rights, UserQuotas quotas, Topics topics, AppliedProgress groups, LongSupplier nanoClock) {
-        this.rights = rights;
-        this.quotas = quotas;
-        this.topics = topics;
-        this.groups = groups;
-        this.nanoClock = nanoClock;
-    }
+
 
     @Override
     public boolean may(Caller caller, Action action, Resource resource, String name) {

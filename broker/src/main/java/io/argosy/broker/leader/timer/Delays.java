@@ -14,7 +14,13 @@ import java.util.function.BooleanSupplier;
  * Decides whether a delayed or half message is accepted, based on its delivery time, the feature level and the number
  * of pending messages.
  */
-public final class Delays {
+public record Delays(
+            String brokerGroup,
+            FeatureLevel features,
+            WaitingMessages waiting,
+            BooleanSupplier clockIsCompared,
+            long messagesMax,
+            long bytesMax) {
 
     static final Duration MAX = Duration.ofDays(366);
 
@@ -23,36 +29,15 @@ public final class Delays {
 
     private static final long BYTES_MAX = 32L << 30;
 
-    private final String brokerGroup;
-    private final FeatureLevel features;
-    private final WaitingMessages waiting;
-    private final BooleanSupplier clockIsCompared;
-    private final long messagesMax;
-    private final long bytesMax;
 
     /** @param clockIsCompared whether the clock skew check has run, so that a wrong clock would have been detected */
     public Delays(String brokerGroup, FeatureLevel features, WaitingMessages waiting, BooleanSupplier clockIsCompared) {
         this(brokerGroup, features, waiting, clockIsCompared, MESSAGES_MAX, BYTES_MAX);
     }
 
-    Delays(
-            String brokerGroup,
-            FeatureLevel features,
-            WaitingMessages waiting,
-            BooleanSupplier clockIsCompared,
-            long messagesMax,
-            long bytesMax) {
-        this.brokerGroup = brokerGroup;
-        this.features = features;
-        this.waiting = waiting;
-        this.clockIsCompared = clockIsCompared;
-        this.messagesMax = messagesMax;
-        this.bytesMax = bytesMax;
-    }
 
-    public String brokerGroup() {
-        return brokerGroup;
-    }
+
+
 
     /** Returns whether all replicas support FIFO topics. */
     public boolean mayOrder() {

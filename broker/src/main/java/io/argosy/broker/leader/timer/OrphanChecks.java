@@ -31,6 +31,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -174,12 +175,10 @@ public final class OrphanChecks implements QuestionSource, AskedTransactions, Au
 
     private void give(ClientReport report, List<ProducerQuestion> questions) {
         // An older replica reports neither its producers nor its deliveries, so it gets every check every 30 s.
-        Set<Integer> wanted = report.getTellsAsked()
-                ? report.getProducerTopicsList().stream()
-                        .flatMap(name -> topics.topic(name).stream())
-                        .map(TopicView::topicId)
-                        .collect(Collectors.toSet())
-                : topics.all().stream().map(TopicView::topicId).collect(Collectors.toSet());
+        Stream<TopicView> asked = report.getTellsAsked()
+? report.getProducerTopicsList().stream().flatMap(name -> topics.topic(name).stream())
+: topics.all().stream();
+Set<Integer> wanted = asked.map(TopicView::topicId).collect(Collectors.toSet());
         Map<Integer, Set<String>> users = new HashMap<>();
         report.getProducersList()
                 .forEach(producers -> topics.topic(producers.getTopic())

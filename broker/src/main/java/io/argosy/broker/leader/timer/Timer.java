@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.timer;
 
+import io.argosy.wire.grpc.DaemonThreads;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -19,11 +20,7 @@ public interface Timer extends AutoCloseable {
     void close();
 
     static Timer onThread(String name) {
-        ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread made = new Thread(task, name);
-            made.setDaemon(true);
-            return made;
-        });
+        ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named(name));
         return new Timer() {
             @Override
             public void execute(Runnable task) {

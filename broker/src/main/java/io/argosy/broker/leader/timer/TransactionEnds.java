@@ -298,20 +298,15 @@ public final class TransactionEnds {
         private void decided(List<Decision> decisions, Proposals.Outcome<?> outcome) {
             try {
                 for (Decision decision : decisions) {
-                    carefully(decision, () -> answer(decision, ended(decision, outcome)));
-                }
+// Another entry may have ended the transaction first, so read the resolution from the state.
+carefully(decision, () -> answer(decision, outcome.isDone() ? judge(find(decision), decision.commit) : undone(outcome)));
+}
             } finally {
                 partIsOver();
             }
         }
 
-        private Ended ended(Decision decision, Proposals.Outcome<?> outcome) {
-            if (outcome.isDone()) {
-                // Another entry may have ended the transaction first, so read the resolution from the state.
-                return judge(find(decision), decision.commit);
-            }
-            return undone(outcome);
-        }
+
 
         private void answer(Decision decision, Ended ended) {
             List<Consumer<Ended>> answers = unanswered.remove(decision);

@@ -3,6 +3,7 @@ package io.argosy.broker.leader.consume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.SingleNodeRaft;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
@@ -14,7 +15,6 @@ import io.argosy.broker.leader.core.WorkingMemory;
 import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.leases.ConsumeThread;
 import io.argosy.broker.leader.publish.SendTogether;
-import io.argosy.broker.leader.publish.TopicDoor;
 import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.leader.session.ClientLiveness;
 import io.argosy.broker.log.MessageLog;
@@ -261,11 +261,10 @@ class ConsumingOnTheStateMachineTest {
             Proposals proposals = new Proposals(raft, state.machine()::result);
             SendTogether call = new SendTogether(
                     proposals,
-                    new TopicDoor(
+                    LeaderUnderTest.topicDoor(
                             proposals,
                             state.topics(),
                             Topics.AutoCreate.DEFAULT,
-                            CreateTopic.RETENTION_DEFAULT,
                             WriteGate.OPEN,
                             InstantSource.system()),
                     state.features(),

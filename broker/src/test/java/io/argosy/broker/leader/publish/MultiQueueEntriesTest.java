@@ -118,11 +118,10 @@ class MultiQueueEntriesTest {
 
     @Test
     void aRequestThatSharesEntriesCountsAsASendForThePacingOfReleases() {
-        TopicDoor door = new TopicDoor(
+        TopicDoor door = LeaderUnderTest.topicDoor(
                 leader.proposals,
                 leader.topics,
                 leader.autoCreate,
-                CreateTopic.RETENTION_DEFAULT,
                 leader.gate,
                 leader.clock);
         Delays delays = new Delays("g1", leader.features, leader.waiting, () -> true);

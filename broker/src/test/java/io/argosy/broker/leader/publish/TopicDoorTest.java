@@ -8,6 +8,7 @@ import io.argosy.broker.api.Caller;
 import io.argosy.broker.leader.core.Access;
 import io.argosy.broker.leader.core.TopicUse;
 import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import java.util.List;
 import java.util.Optional;
@@ -59,7 +60,7 @@ final class TopicDoorTest {
                 () -> maySpread,
                 WriteGate.OPEN,
                 leader.clock);
-        door.find(CALLER, "orders", outcome -> assertThat(outcome.isDone()).isTrue());
+        door.find(CALLER, "orders", TopicType.NORMAL, outcome -> assertThat(outcome.isDone()).isTrue());
         return leader.topics.topic("orders").orElseThrow().topicId();
     }
 }
