@@ -29,7 +29,6 @@ import io.argosy.broker.protocol.rocketmq.StreamService;
 import io.argosy.broker.protocol.stream.BulkService;
 import io.argosy.broker.protocol.stream.FetchConfig;
 import io.argosy.broker.protocol.stream.Fetching;
-import io.argosy.broker.protocol.stream.ProduceLimits;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.GroupSettings;
 import io.argosy.broker.state.command.Stage;
@@ -38,7 +37,6 @@ import io.argosy.broker.state.message.DeliveryEncoder;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.settings.ChangedSettings;
 import io.argosy.broker.state.topic.TopicTable;
-import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.NameServerInfo;
 import io.argosy.raft.RaftStatus;
@@ -134,16 +132,7 @@ final class Ports {
         metrics.gauge("argosy.fetch.streams", "Open Fetch streams", fetching::openStreams);
         metrics.gauge(
                 "argosy.fetch.waiting.bytes", "Bytes of answers whose clients read slowly", fetching::underWayBytes);
-        bulk = new BulkService(
-                fetching,
-                leading.batchPublisher(),
-                leadership,
-                this::replicas,
-                replica.timers,
-                ProduceLimits.DEFAULT,
-                replica.clientLimits.requests(),
-                metrics.produce(),
-                name -> topics.topic(name).map(TopicView::queueCount).orElse(0));
+        bulk = new BulkService(fetching, this::replicas, replica.clientLimits.requests(), metrics.produce());
         metrics.gauge("argosy.produce.bytes", "Bytes of batches under way here", bulk::bytesUnderWay);
         catchingUp = new CatchingUp(
                 replica.node::status, leader -> admin.thenCompose(open -> open.committedAt(leader)), ground.nanoClock);

@@ -117,14 +117,10 @@ final class ClientLane {
 
     private Optional<Runnable> nextStep() {
         View view = router.leadership().view();
-        Optional<Runnable> leavingLeader = leaveOldLeader(view);
-        if (leavingLeader.isPresent()) {
-            return leavingLeader;
-        }
-        Optional<Runnable> askingAgain = askAgain();
-        if (askingAgain.isPresent()) {
-            return askingAgain;
-        }
+        Optional<Runnable> recall = leaveOldLeader(view).or(this::askAgain);
+if (recall.isPresent()) {
+return recall;
+}
         if (waiting.isEmpty() || closed) {
             notHeldYet.clear();
             return Optional.empty();

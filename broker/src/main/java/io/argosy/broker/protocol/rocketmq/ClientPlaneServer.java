@@ -68,8 +68,7 @@ public final class ClientPlaneServer implements AutoCloseable {
     private final TelemetryStreams telemetry;
     private final ProducerQuestions questions;
     private final Map<ReplicaId, RelayLink> links = new ConcurrentHashMap<>();
-    private final Function<ReplicaId, Optional<InetSocketAddress>> peers;
-    private final PeerProver prover;
+    private final Parts parts;
 
     /**
      * The dependencies of the server.
@@ -113,12 +112,11 @@ public final class ClientPlaneServer implements AutoCloseable {
     }
 
     public ClientPlaneServer(Parts parts) {
-        Timers timers = parts.timers();
-        peers = parts.peers();
-        prover = parts.prover();
+        this.parts = parts;
+Timers timers = parts.timers();
         Later later = (delay, action) -> timers.schedule(delay.toNanos(), action);
         RefusedClients refused = new RefusedClients(
-                new RefusalReports(() -> connected(parts.routes(), parts.peers()), this::link, timers), later);
+                new RefusalReports(this::connected, this::link, timers), later);
         NewClients newClients = new NewClients(parts.clients());
         telemetry = new TelemetryStreams(
                 parts.settings(),
@@ -129,23 +127,18 @@ public final class ClientPlaneServer implements AutoCloseable {
                 later);
         LocalCalls localCalls = new LocalCalls(new RouteEncoder(parts.routes()), telemetry);
         router = new Router(parts, localCalls, newClients, this::link);
-        reports = new SightingReports(
-                parts.leadership(),
-                parts.clients(),
-                this::link,
-                () -> connected(parts.routes(), parts.peers()),
-                timers);
+        reports = new SightingReports(parts, this::link, this::connected);
         onward = new OnwardCalls(parts.tls(), timers::nanoTime);
         passed = new PassedProducers(parts.clock());
         ClientPlane calls = new ClientPlane(
-                (method, headers) -> admit(parts, method, headers),
+                this::admit,
                 parts.namespaces(),
                 parts.clock(),
                 timers::nanoTime);
         ServerServiceDefinition messaging = calls.official(
                 new RelayedTransactionEnds(new OtherGroupsCalls(parts.routes(), onward, passed, router)), telemetry);
         ServerServiceDefinition own = calls.service(new CallsGrpc.CallsImplBase() {}, router);
-        ClusterView cluster = new ClusterView(parts.routes());
+        
         ClassicClients.Parts server = new ClassicClients.Parts(
                 List.of(messaging, own, calls.service(new ClassicGrpc.ClassicImplBase() {}, router)),
                 parts.routes(),
@@ -161,7 +154,7 @@ public final class ClientPlaneServer implements AutoCloseable {
         listener = new ClientListener(
                 parts.listen(),
                 address -> server(
-                        address, parts, classic.map(RemotingHandlers::protocol), List.of(messaging, own), cluster),
+                        address, classic.map(RemotingHandlers::protocol), List.of(messaging, own)),
                 parts.leadership(),
                 parts.catchUp(),
                 parts.othersMayLead(),
@@ -173,7 +166,7 @@ public final class ClientPlaneServer implements AutoCloseable {
                 timers);
     }
 
-    private static Admission admit(Parts parts, ClientMethod method, ClientHeaders headers) {
+    private Admission admit( ClientMethod method, ClientHeaders headers) {
         ClientRights rights = parts.rights();
         Identity identity = parts.classic().isPresent() && RelayedTransactionEnds.isRelayed(method, headers)
                 ? rights.identifyRelayed(headers)
@@ -182,17 +175,14 @@ public final class ClientPlaneServer implements AutoCloseable {
         return new Admission(identity, rejection.isPresent(), rejection);
     }
 
-    private static Server server(
-            InetSocketAddress address,
-            Parts parts,
+    private Server server(InetSocketAddress address,
             Optional<SecondProtocol> classic,
-            List<ServerServiceDefinition> calls,
-            ClusterView cluster) {
+            List<ServerServiceDefinition> calls) {
         StreamGuard guard = new StreamGuard(parts.rights());
         NettyServerBuilder builder = ClientPort.builder(address, parts.tls(), parts.clientLimits(), classic)
                 .intercept(new Arrivals(parts.clock()))
                 .addServices(calls)
-                .addService(ClientPort.withSmallRequests(cluster));
+                .addService(ClientPort.withSmallRequests(new ClusterView(parts.routes())));
         parts.moreServices()
                 .forEach(service -> builder.addService(
                         ServerInterceptors.intercept(FieldLimit.applyTo(service.definition()), guard)));
@@ -200,13 +190,12 @@ public final class ClientPlaneServer implements AutoCloseable {
     }
 
     /** Returns the replicas that the route table reports as connected and whose peer address is known. */
-    private static List<ReplicaId> connected(
-            RouteSource routes, Function<ReplicaId, Optional<InetSocketAddress>> peers) {
-        return routes.ownGroups().stream()
+    private List<ReplicaId> connected() {
+return parts.routes.ownGroups().stream()
                 .flatMap(group -> group.replicas().stream())
                 .filter(RouteSource.Replica::connected)
                 .map(replica -> new ReplicaId(replica.id()))
-                .filter(id -> peers.apply(id).isPresent())
+                .filter(id -> parts.peers.apply(id).isPresent())
                 .toList();
     }
 
@@ -220,9 +209,8 @@ public final class ClientPlaneServer implements AutoCloseable {
 
     /** Creates the link to a replica. The channel connects lazily, on its first call. */
     private RelayLink connect(ReplicaId id) {
-        InetSocketAddress address =
-                peers.apply(id).orElseThrow(() -> new IllegalStateException("no peer address for replica " + id));
-        return new RelayLink(prover.connect(address, RELAY_FRAME_BYTES_MAX), prover);
+        InetSocketAddress address = parts.peers.apply(id).orElseThrow(() -> new IllegalStateException("no peer address for replica " + id));
+        return new RelayLink(parts.prover.connect(address, RELAY_FRAME_BYTES_MAX), parts.prover);
     }
 
     /**

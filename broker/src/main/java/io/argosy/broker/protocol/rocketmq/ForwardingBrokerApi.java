@@ -52,10 +52,12 @@ import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.server.remoting.Request;
+import io.argosy.wire.protocol.ProtoTimes;
 import io.argosy.wire.protocol.Statuses;
 import io.grpc.MethodDescriptor;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -73,7 +75,7 @@ import java.util.function.Function;
 public record ForwardingBrokerApi(Request origin) implements BrokerApi {
 
     /** The unknown field that holds the sender ID of a send and the location of its message, or marks a consumer. */
-    private static final int REMOTING_FIELD = 1000;
+    private static final int REMOTING_FIELD = PullHandlers.REMOTING_FIELD;
 
     private static final UnknownFieldSet REMOTING_CONSUMER =
             remotingField(Field.newBuilder().addVarint(1)).build();
@@ -124,9 +126,7 @@ public record ForwardingBrokerApi(Request origin) implements BrokerApi {
         pull.getFilterExpressionBuilder()
                 .setType(request.selector().sql() ? FilterType.SQL : FilterType.TAG)
                 .setExpression(request.selector().text());
-        pull.getLongPollingTimeoutBuilder()
-                .setSeconds(request.waitMax().toSeconds())
-                .setNanos(request.waitMax().toNanosPart());
+        pull.setLongPollingTimeout(ProtoTimes.toProto(request.waitMax()));
         origin.callStreaming(
                 MessagingServiceGrpc.getPullMessageMethod(),
                 context.clientId(),
@@ -217,9 +217,7 @@ public record ForwardingBrokerApi(Request origin) implements BrokerApi {
                 .setMessageQueue(queue(query.queue()))
                 .setQueryOffsetPolicy(QueryOffsetPolicy.valueOf(query.position().name()));
         query.timestampMillis()
-                .ifPresent(millis -> find.getTimestampBuilder()
-                        .setSeconds(Math.floorDiv(millis, 1000))
-                        .setNanos(Math.floorMod(millis, 1000) * 1_000_000));
+                .ifPresent(millis -> find.setTimestamp(ProtoTimes.toProto(Instant.ofEpochMilli(millis))));
         call(
                 context,
                 MessagingServiceGrpc.getQueryOffsetMethod(),

@@ -28,7 +28,9 @@ import io.argosy.proto.v2.Resource;
 import io.argosy.wire.protocol.FailureText;
 import io.argosy.wire.protocol.LargeReceives;
 import io.argosy.wire.protocol.LeaseRenewal;
+import io.argosy.wire.protocol.ProtoTimes;
 import io.argosy.wire.protocol.Statuses;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.BitSet;
 import java.util.List;
@@ -56,18 +58,12 @@ public record LeaseHandlers(MessageLeases leases, DeliveryEncoder encoder, Insta
         // Clients expect this order: status, messages, delivery timestamp.
         leases.receive(context, decoded, sink.streaming(messages -> {
             ConsumerFields.send(sink, RECEIVE_OK, messages, encoder);
-            sink.next(deliveryTimestamp(clock.millis()));
+            Timestamp now = ProtoTimes.toProto(Instant.ofEpochMilli(clock.millis()));
+sink.next(ReceiveMessageResponse.newBuilder().setDeliveryTimestamp(now).build().toByteString());
         }));
     }
 
-    private static ByteString deliveryTimestamp(long nowMillis) {
-        return ReceiveMessageResponse.newBuilder()
-                .setDeliveryTimestamp(Timestamp.newBuilder()
-                        .setSeconds(Math.floorDiv(nowMillis, 1000L))
-                        .setNanos(Math.floorMod(nowMillis, 1000) * 1_000_000))
-                .build()
-                .toByteString();
-    }
+
 
     public void ack(CallContext context, AckMessageRequest request, ResponseSink sink) {
         List<AckMessageEntry> entries = request.getEntriesList();

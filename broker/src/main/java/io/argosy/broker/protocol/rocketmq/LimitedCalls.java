@@ -57,28 +57,23 @@ public final class LimitedCalls {
         Map<String, ClientCall> all = new HashMap<>(calls);
         all.replaceAll((method, call) -> switch (call.messages()) {
             case NONE -> call;
-            case IN -> call.with(limited.within(call.answers(), limited::bring));
-            case OUT -> call.with(limited.within(call.answers(), limited::fetch));
+case IN, OUT -> call.with((context, request, sink) -> limited.throttle(call, context, request, sink));
         });
         return all;
     }
 
-    /** Handles a call of a user who has quotas. */
-    @FunctionalInterface
-    private interface Limit {
-        void handle(UserQuota quota, LeaderCall call, CallContext context, ByteString request, ResponseSink sink);
-    }
 
-    private LeaderCall within(LeaderCall call, Limit limit) {
-        return (context, request, sink) -> {
-            Optional<UserQuota> quota = quotas.of(context);
-            if (quota.isEmpty()) {
-                call.handle(context, request, sink);
-            } else {
-                limit.handle(quota.get(), call, context, request, sink);
-            }
-        };
-    }
+
+    private void throttle(ClientCall call, CallContext context, ByteString request, ResponseSink sink) {
+Optional<UserQuota> quota = quotas.of(context);
+if (quota.isEmpty()) {
+call.answers().handle(context, request, sink);
+} else if (call.messages() == ClientCall.Messages.IN) {
+bring(quota.get(), call.answers(), context, request, sink);
+} else {
+fetch(quota.get(), call.answers(), context, request, sink);
+}
+}
 
     private void bring(UserQuota quota, LeaderCall call, CallContext context, ByteString request, ResponseSink sink) {
         long nowNanos = timers.nanoTime();
@@ -111,13 +106,8 @@ public final class LimitedCalls {
             return;
         }
         quota.slowed(usedUp.get().quota());
-        fetchLater(
-                quota,
-                usedUp.get(),
-                nowNanos + patienceNanos(context, nowNanos),
-                () -> handle(
-                        call, context.waited(context.waitedNanos() + timers.nanoTime() - nowNanos), request, counting),
-                sink);
+        Runnable serve = () -> handle(call, context.waited(context.waitedNanos() + timers.nanoTime() - nowNanos), request, counting);
+fetchLater(quota, usedUp.get(), nowNanos + patienceNanos(context, nowNanos), serve, sink);
     }
 
     /**

@@ -81,12 +81,10 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         this.clients = parts.clients();
         this.timers = parts.timers();
         this.limits = parts.clientLimits();
-        leadership.onChange(() -> timers.schedule(0, this::drainAll));
+        leadership.onChange(() -> timers.schedule(0, () -> streams.forEach(Incoming::drain)));
     }
 
-    private void drainAll() {
-        streams.forEach(Incoming::drain);
-    }
+
 
     ServerServiceDefinition definition() {
         return Rebinding.aliasing(bindService());

@@ -199,7 +199,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
                 return;
             }
         }
-        replenish();
+        request(1);
     }
 
     /** @param unfinished the attempts that have received a response in this message, and expect more */
@@ -276,20 +276,19 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     }
 
     private synchronized void payOwed() {
-        ClientCall<RelayRequest, RelayResponse> started = call;
-        int owed = answersOwed;
-        answersOwed = 0;
-        if (owed > 0 && started != null && !ended) {
-            started.request(owed);
-        }
-    }
+int owed = answersOwed;
+answersOwed = 0;
+request(owed);
+}
 
-    private synchronized void replenish() {
-        ClientCall<RelayRequest, RelayResponse> started = call;
-        if (started != null && !ended) {
-            started.request(1);
-        }
-    }
+private synchronized void request(int messages) {
+ClientCall<RelayRequest, RelayResponse> started = call;
+if (messages > 0 && started != null && !ended) {
+started.request(messages);
+}
+}
+
+
 
     private void end(Status status, boolean reachedLeader) {
         List<Attempt> left;

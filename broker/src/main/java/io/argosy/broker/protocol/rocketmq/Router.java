@@ -43,7 +43,7 @@ final class Router implements Consumer<IncomingCall> {
         this.newClients = newClients;
         this.links = links;
         this.heldBytes = new ByteBudget(parts.limits().heldBytesMax(), 0);
-        leadership().onChange(() -> timers().schedule(0, this::drainAll));
+        leadership().onChange(() -> timers().schedule(0, () -> lanes.values().forEach(ClientLane::drain)));
     }
 
     @Override
@@ -67,8 +67,7 @@ final class Router implements Consumer<IncomingCall> {
                     .or(() -> newClients.problem(
                             client, connection, call.headers().passedOn()));
             if (problem.isPresent()) {
-                call.refuse(
-                        ErrorStatuses.code(problem.get().code()), problem.get().text());
+                call.refuse(ErrorStatuses.code(problem.get().code()), problem.get().text());
                 return;
             }
             newClients.arrived(client, connection);
@@ -122,9 +121,7 @@ final class Router implements Consumer<IncomingCall> {
         lanes.values().forEach(ClientLane::leave);
     }
 
-    private void drainAll() {
-        lanes.values().forEach(ClientLane::drain);
-    }
+
 
     RelayStream relayTo(ReplicaId leader, ClientLane lane) {
         return new RelayStream(leader, lane, links.apply(leader), timers());

@@ -2,6 +2,7 @@ package io.argosy.broker.protocol.rocketmq;
 
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.state.store.StoreClosedException;
+import io.argosy.wire.grpc.DaemonThreads;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -19,11 +20,7 @@ public final class ScheduledTimers implements Timers, AutoCloseable {
     public ScheduledTimers(String threadName) {
         executor = new ScheduledThreadPoolExecutor(
                 1,
-                task -> {
-                    Thread thread = new Thread(task, threadName);
-                    thread.setDaemon(true);
-                    return thread;
-                },
+                DaemonThreads.named(threadName),
                 new ThreadPoolExecutor.DiscardPolicy());
         executor.setRemoveOnCancelPolicy(true);
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);

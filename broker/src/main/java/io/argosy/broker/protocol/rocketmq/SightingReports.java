@@ -40,18 +40,13 @@ final class SightingReports {
     private volatile boolean stopped;
     private boolean led;
 
-    SightingReports(
-            Leadership leadership,
-            ClientRegistry clients,
-            Function<ReplicaId, RelayLink> links,
-            Supplier<List<ReplicaId>> replicas,
-            Timers timers) {
-        this.replicas = replicas;
-        this.leadership = leadership;
-        this.clients = clients;
-        this.links = links;
-        this.timers = timers;
-    }
+    SightingReports(ClientPlaneServer.Parts parts, Function<ReplicaId, RelayLink> links, Supplier<List<ReplicaId>> replicas) {
+this.leadership = parts.leadership();
+this.clients = parts.clients();
+this.timers = parts.timers();
+this.links = links;
+this.replicas = replicas;
+}
 
     void start() {
         timers.schedule(PERIOD_NANOS, this::tick);
@@ -75,10 +70,9 @@ final class SightingReports {
             for (ReplicaId peer : replicas.get()) {
                 if (!view.leader().equals(Optional.of(peer))) {
                     links.apply(peer).keepReady();
-                }
-            }
-        }
-        if (!view.self() && view.leader().isPresent() && !underWay) {
+}
+}
+} else if (view.leader().isPresent() && !underWay) {
             report(view, view.leader().get());
         }
         timers.schedule(PERIOD_NANOS, this::tick);

@@ -2,10 +2,10 @@ package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
 import io.argosy.proto.v1.SendTogetherResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.SendMessageResponse;
-import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.proto.v2.Status;
 import io.argosy.wire.protocol.Statuses;
 
@@ -19,36 +19,32 @@ public final class UnknownOutcome {
 
     /** Returns the response with each error replaced by a status that means "outcome unknown". */
     public static ByteString of(ByteString response) {
-        SendMessageResponse answer;
-        try {
-            answer = SendMessageResponse.parseFrom(response);
-        } catch (InvalidProtocolBufferException e) {
-            throw new IllegalArgumentException("no response to a send", e);
-        }
-        SendMessageResponse.Builder told = answer.toBuilder().setStatus(told(answer.getStatus()));
-        for (SendResultEntry.Builder entry : told.getEntriesBuilderList()) {
-            entry.setStatus(told(entry.getStatus()));
-        }
-        return told.build().toByteString();
-    }
+SendMessageResponse.Builder told = parse(SendMessageResponse.parser(), response).toBuilder();
+told.setStatus(told(told.getStatus()));
+told.getEntriesBuilderList().forEach(entry -> entry.setStatus(told(entry.getStatus())));
+return told.build().toByteString();
+}
 
     /**
      * Rewrites the response to an atomic send like {@link #of}. An invalid receipt handle error is kept, because the
      * leader reports it only if no attempt took effect.
      */
     public static ByteString ofTogether(ByteString response) {
-        SendTogetherResponse answer;
-        try {
-            answer = SendTogetherResponse.parseFrom(response);
-        } catch (InvalidProtocolBufferException e) {
-            throw new IllegalArgumentException("no response to an atomic send", e);
-        }
+        SendTogetherResponse answer = parse(SendTogetherResponse.parser(), response);
         return answer.getStatus().getCode() == Code.INVALID_RECEIPT_HANDLE
                 ? response
                 : answer.toBuilder().setStatus(told(answer.getStatus())).build().toByteString();
     }
 
-    private static Status told(Status status) {
+    private static <A> A parse(Parser<A> parser, ByteString response) {
+try {
+return parser.parseFrom(response);
+} catch (InvalidProtocolBufferException e) {
+throw new IllegalArgumentException("no response to a send", e);
+}
+}
+
+private static Status told(Status status) {
         return switch (status.getCode()) {
             case OK, MULTIPLE_RESULTS, PROXY_TIMEOUT -> status;
             default ->

@@ -1,9 +1,7 @@
 package io.argosy.broker.protocol.stream;
 
-import io.argosy.broker.api.BatchPublisher;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.Leading;
 import io.argosy.broker.leader.core.Timers;
-import io.argosy.broker.leader.quota.UserQuotas;
 import io.argosy.broker.protocol.rocketmq.StreamService;
 import io.argosy.proto.v1.BulkGrpc;
 import io.argosy.proto.v1.FetchRequest;
@@ -22,7 +20,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
-import java.util.function.ToIntFunction;
 
 /** The gRPC service for Produce and Fetch streams. It also holds the state that all Produce streams share. */
 public final class BulkService implements StreamService {
@@ -34,13 +31,14 @@ public final class BulkService implements StreamService {
     private static final int SLOWED_PARTS = 8;
 
     private final Fetching fetching;
-    private final BatchPublisher publish;
-    private final Leadership leadership;
+private final Leading leading;
+    
+    
     private final Supplier<List<RouteSource.Replica>> replicas;
-    private final Timers timers;
-    private final ProduceLimits limits;
+    
+    
     private final ProduceMeter meter;
-    private final ToIntFunction<String> queueCounts;
+    
     private final ByteBudget requests;
     private final AtomicLong bytesUnderWay = new AtomicLong();
     private final ProducerOwners owners;
@@ -51,31 +49,18 @@ public final class BulkService implements StreamService {
     /**
      * @param replicas supplies the client addresses of all replicas, for redirects to the leader
      * @param requests the memory budget for requests, shared with all other calls
-     * @param queueCounts returns the queue count for a topic name; 0 if the topic does not exist
      */
-    public BulkService(
-            Fetching fetching,
-            BatchPublisher publish,
-            Leadership leadership,
-            Supplier<List<RouteSource.Replica>> replicas,
-            Timers timers,
-            ProduceLimits limits,
-            ByteBudget requests,
-            ProduceMeter meter,
-            ToIntFunction<String> queueCounts) {
-        this.fetching = fetching;
-        this.publish = publish;
-        this.leadership = leadership;
-        this.replicas = replicas;
-        this.timers = timers;
-        this.limits = limits;
-        this.meter = meter;
-        this.queueCounts = queueCounts;
-        this.requests = requests;
-        this.owners = new ProducerOwners(timers::nanoTime);
-        this.expansions = new ExpansionLimit(timers::nanoTime);
-        leadership.onChange(() -> timers.schedule(0, () -> streams.forEach(ProduceStream::drain)));
-    }
+    public BulkService(Fetching fetching, Supplier<List<RouteSource.Replica>> replicas, ByteBudget requests, ProduceMeter meter) {
+this.fetching = fetching;
+this.leading = fetching.leading();
+this.replicas = replicas;
+this.meter = meter;
+this.requests = requests;
+Timers timers = leading.timers();
+this.owners = new ProducerOwners(timers::nanoTime);
+this.expansions = new ExpansionLimit(timers::nanoTime);
+leading.leadership().onChange(() -> timers.schedule(0, () -> streams.forEach(ProduceStream::drain)));
+}
 
     @Override
     public ServerServiceDefinition definition() {
@@ -86,8 +71,8 @@ public final class BulkService implements StreamService {
                 .build();
         return ServerServiceDefinition.builder(descriptor)
                 .addMethod(BulkMethods.PRODUCE_SERVER, (call, headers) -> {
-                    ClientConnection.of(call).widen(limits.windowBytes());
-                    ProduceStream stream = new ProduceStream(call, fetching.caller(call, headers), this);
+                    ClientConnection.of(call).widen(ProduceLimits.DEFAULT.windowBytes());
+                    ProduceStream stream = new ProduceStream(call, fetching.caller(call, headers), this, leading, fetching.quotas());
                     streams.add(stream);
                     stream.open();
                     if (ending) {
@@ -95,7 +80,7 @@ public final class BulkService implements StreamService {
                     }
                     return stream;
                 })
-                .addMethod(FETCH, fetching.handler())
+                .addMethod(FETCH, fetching::open)
                 .build();
     }
 
@@ -122,7 +107,7 @@ public final class BulkService implements StreamService {
 
     /** Returns the leader's client address; empty while no leader is known. */
     String leaderAddress() {
-        Optional<Integer> leader = leadership.view().leader().map(id -> id.value());
+        Optional<Integer> leader = leading.leadership().view().leader().map(id -> id.value());
         return leader.flatMap(id -> replicas.get().stream()
                         .filter(replica -> replica.id() == id)
                         .findFirst())
@@ -130,9 +115,7 @@ public final class BulkService implements StreamService {
                 .orElse("");
     }
 
-    BatchPublisher publish() {
-        return publish;
-    }
+
 
     ProducerOwners owners() {
         return owners;
@@ -142,29 +125,19 @@ public final class BulkService implements StreamService {
         return expansions;
     }
 
-    int queueCount(String topic) {
-        return queueCounts.applyAsInt(topic);
-    }
 
-    Leadership leadership() {
-        return leadership;
-    }
 
-    Timers timers() {
-        return timers;
-    }
 
-    UserQuotas quotas() {
-        return fetching.quotas();
-    }
 
-    ProduceLimits limits() {
-        return limits;
-    }
+
+
+
+
+
 
     /** Returns the memory limit for one user's throttled requests, which leaves memory for other users. */
     public long slowedBytesMax() {
-        return Math.min(limits.streamBytesMax(), requests.max() / SLOWED_PARTS);
+        return Math.min(ProduceLimits.DEFAULT.streamBytesMax(), requests.max() / SLOWED_PARTS);
     }
 
     ProduceMeter meter() {

@@ -101,7 +101,7 @@ final class FetchAnswer {
                         .flip();
                 append(
                         run,
-                        Entry.of(stored.index(), stored.term(), stored.type(), batch),
+                        withPayload(stored, batch),
                         run.firstOrdinal() - part.firstOrdinal());
                 return true;
             }
@@ -111,7 +111,7 @@ final class FetchAnswer {
             boolean skipped = !group.isEmpty()
                     && !Release.targetGroupOf(stored.payload()).orElse(group).equals(group);
             Entry entry = skipped
-                    ? Entry.of(stored.index(), stored.term(), stored.type(), ByteBuffer.allocate(0))
+                    ? withPayload(stored, ByteBuffer.allocate(0))
                     : readable(run, stored);
             // A payload that was sliced or expanded from a batch starts with the first message of the run.
             boolean isCut = skipped || (entry != stored && Command.kindOf(entry.payload()) == Command.Kind.PUBLISH);
@@ -119,7 +119,11 @@ final class FetchAnswer {
             return true;
         }
 
-        private boolean fits(int bytes, int bytesMax) {
+        private static Entry withPayload(Entry entry, ByteBuffer payload) {
+return Entry.of(entry.index(), entry.term(), entry.type(), payload);
+}
+
+private boolean fits(int bytes, int bytesMax) {
             return isEmpty() || payloadBytes + bytes <= bytesMax;
         }
 
@@ -160,21 +164,17 @@ final class FetchAnswer {
             ByteBuffer payload = entry.payload();
             if (Command.kindOf(payload) == Command.Kind.RELEASE_COMPACT) {
                 ByteBuffer batch = ReleaseCompact.decode(payload).batch().withoutTimes();
-                return Entry.of(entry.index(), entry.term(), entry.type(), batch);
+                return withPayload(entry, batch);
             }
             if (Command.kindOf(payload) == Command.Kind.PUBLISH_COMPACT
                     && CompactBatch.of(payload).hasGroups()) {
-                return Entry.of(
-                        entry.index(),
-                        entry.term(),
-                        entry.type(),
-                        singly(run, CompactBatch.of(payload)).encode());
+                return withPayload(entry, singly(run, CompactBatch.of(payload)).encode());
             }
             if (Command.kindOf(payload) != Command.Kind.RELEASE) {
                 return entry;
             }
             PublishBatch messages = PublishBatch.of(Release.storedBy(payload)).part(run.firstOrdinal(), run.count());
-            return Entry.of(entry.index(), entry.term(), entry.type(), messages.encode());
+            return withPayload(entry, messages.encode());
         }
 
         /**

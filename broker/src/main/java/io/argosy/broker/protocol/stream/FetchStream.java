@@ -72,6 +72,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private final ServerCall<FetchRequest, FetchAnswer> call;
     private final StreamCaller caller;
     private final BatchReads reads;
+private final Timers timers;
 
     // Guarded by this. gRPC's threads, the applier, timers and workers each hold the lock only briefly.
     private final Deque<Request> ready = new ArrayDeque<>();
@@ -127,7 +128,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         this.fetching = fetching;
         this.call = call;
         this.caller = caller;
-        this.reads = fetching.leading().batchReads();
+        this.timers = fetching.leading().timers();
+this.reads = fetching.leading().batchReads();
         this.memory = new FetchMemory(caller.connection(), caller.identity().user());
     }
 
@@ -142,7 +144,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     @Override
     public void onMessage(FetchRequest message) {
         Request request =
-                new Request(bounded(message), fetching.leading().timers().nanoTime());
+                new Request(bounded(message), timers.nanoTime());
         synchronized (this) {
             if (ended) {
                 return;
@@ -181,7 +183,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     }
 
     private void giveBackUnread(long bytes) {
-        fetching.gaveBackUnderWay(bytes);
+        fetching.addUnread(-bytes);
         memory.giveBackUnread(bytes);
     }
 
@@ -255,7 +257,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     // The following methods run on one worker at a time.
 
     private void run() {
-        long begunNanos = fetching.leading().timers().nanoTime();
+        long begunNanos = timers.nanoTime();
         boolean tired = false;
         boolean again = true;
         boolean close = false;
@@ -297,7 +299,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             fetching.execute(disk, this::run);
         }
         if (tired) {
-            fetching.rest(fetching.leading().timers().nanoTime() - begunNanos);
+            fetching.rest(timers.nanoTime() - begunNanos);
         }
     }
 
@@ -308,7 +310,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         }
         if (!checksMemoryLater) {
             checksMemoryLater = true;
-            fetching.leading().timers().schedule(MEMORY_CHECK_NANOS, () -> {
+            timers.schedule(MEMORY_CHECK_NANOS, () -> {
                 synchronized (this) {
                     checksMemoryLater = false;
                 }
@@ -329,7 +331,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
                 return paused(request);
             }
             request.quota = fetching.quotas().of(caller);
-            long nowNanos = fetching.leading().timers().nanoTime();
+            long nowNanos = timers.nanoTime();
             Optional<UsedUp> usedUp =
                     request.quota.flatMap(quota -> quota.usedUp(Direction.OUT, caller.connection(), nowNanos));
             if (usedUp.isPresent()) {
@@ -386,27 +388,18 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
 
     /** To the client, a paused consumer group looks like a queue without new messages. */
     private boolean paused(Request request) {
-        FetchRequest ask = request.ask;
-        long leftNanos = request.waitUntilNanos - fetching.leading().timers().nanoTime();
+        long leftNanos = request.waitUntilNanos - timers.nanoTime();
         if (leftNanos > 0) {
             return serveLater(request, Math.min(leftNanos, PAUSE_RECHECK_NANOS));
         }
-        return send(
-                request,
-                FetchAnswer.empty(
-                        ask.getCorrelation(),
-                        Code.MESSAGE_NOT_FOUND,
-                        "the consumer group is paused",
-                        ask.getOffset(),
-                        Bounds.NONE),
-                0);
+        return sendEmpty(request, Code.MESSAGE_NOT_FOUND, "the consumer group is paused", request.ask.getOffset(), Bounds.NONE);
     }
 
     private boolean serveLater(Request request, long delayNanos) {
         synchronized (this) {
             slowed++;
         }
-        fetching.leading().timers().schedule(delayNanos, () -> {
+        timers.schedule(delayNanos, () -> {
             synchronized (this) {
                 slowed--;
                 if (ended) {
@@ -439,18 +432,17 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     }
 
     private boolean refuse(Request request, Code code, String text) {
-        return send(request, FetchAnswer.empty(request.ask.getCorrelation(), code, text, 0, Bounds.NONE), 0);
+        return sendEmpty(request, code, text, 0, Bounds.NONE);
     }
 
     private boolean refuse(Request request, Lookup lookup) {
-        BrokerError error = lookup.error().orElseThrow();
-        Code code = ErrorStatuses.code(error.code());
-        return send(
-                request,
-                FetchAnswer.empty(
-                        request.ask.getCorrelation(), code, error.text(), lookup.nextOffset(), lookup.bounds()),
-                0);
-    }
+BrokerError error = lookup.error().orElseThrow();
+return sendEmpty(request, ErrorStatuses.code(error.code()), error.text(), lookup.nextOffset(), lookup.bounds());
+}
+
+private boolean sendEmpty(Request request, Code code, String text, long nextOffset, Bounds bounds) {
+return send(request, FetchAnswer.empty(request.ask.getCorrelation(), code, text, nextOffset, bounds), 0);
+}
 
     private boolean read(Request request, Cursor cursor, Lookup lookup, int bytesMax) {
         FetchRequest ask = request.ask;
@@ -476,15 +468,12 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         }
         onDisk = fromDisk;
         runBytes = Math.max(1, (3 * runBytes + answer.payloadBytes() / answer.runs()) / 4);
-        if (fromDisk) {
-            readDisk = true;
-            fetching.sentFromDisk(answer.payloadBytes(), answer.nextOffset() - ask.getOffset());
-        }
-        request.quota.ifPresent(quota -> quota.take(
-                Direction.OUT,
-                answer.nextOffset() - ask.getOffset(),
-                answer.payloadBytes(),
-                fetching.leading().timers().nanoTime()));
+        long messages = answer.nextOffset() - ask.getOffset();
+if (fromDisk) {
+readDisk = true;
+fetching.sentFromDisk(answer.payloadBytes(), messages);
+}
+request.quota.ifPresent(quota -> quota.take(Direction.OUT, messages, answer.payloadBytes(), timers.nanoTime()));
         cursor.sent(answer.nextOffset());
         return send(request, answer.build(ask.getCorrelation(), lookup.bounds()), answer.payloadBytes());
     }
@@ -492,17 +481,9 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private boolean park(Request request, Cursor cursor, Bounds bounds) {
         int topicId = cursor.topicId();
         FetchRequest ask = request.ask;
-        long leftNanos = request.waitUntilNanos - fetching.leading().timers().nanoTime();
+        long leftNanos = request.waitUntilNanos - timers.nanoTime();
         if (leftNanos <= 0) {
-            return send(
-                    request,
-                    FetchAnswer.empty(
-                            ask.getCorrelation(),
-                            Code.MESSAGE_NOT_FOUND,
-                            "no message arrived in time",
-                            ask.getOffset(),
-                            bounds),
-                    0);
+            return sendEmpty(request, Code.MESSAGE_NOT_FOUND, "no message arrived in time", ask.getOffset(), bounds);
         }
         request.parkedTopicId = topicId;
         onDisk = false; // The next messages will be in memory.
@@ -533,7 +514,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         }
         timer.ifPresent(Timers.Handle::cancel);
         timerAtNanos = atNanos;
-        timer = Optional.of(fetching.leading().timers().schedule(leftNanos, this::timeIsUp));
+        timer = Optional.of(timers.schedule(leftNanos, this::timeIsUp));
     }
 
     private void timeIsUp() {
@@ -543,7 +524,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             if (ended) {
                 return;
             }
-            long nowNanos = fetching.leading().timers().nanoTime();
+            long nowNanos = timers.nanoTime();
             long nextNanos = Long.MAX_VALUE;
             for (Request request : parked) {
                 long leftNanos = request.waitUntilNanos - nowNanos;
@@ -572,7 +553,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             memory.removeRequest(request.ask);
             if (!call.isReady()) {
                 memory.addUnread(answer.sizeBytes());
-                fetching.tookUnderWay(answer.sizeBytes());
+                fetching.addUnread(answer.sizeBytes());
             }
             if (inboundPaused && memory.hasRoomForRequests()) {
                 inboundPaused = false;

@@ -5,19 +5,19 @@ import io.argosy.broker.leader.quota.UserQuotas;
 import io.argosy.broker.state.queue.QueueListener;
 import io.argosy.broker.state.topic.Topics;
 import io.argosy.proto.v1.FetchRequest;
+import io.argosy.server.listener.ClientConnection;
 import io.argosy.wire.access.Identity;
+import io.argosy.wire.grpc.DaemonThreads;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
 import java.nio.ByteBuffer;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
@@ -76,8 +76,8 @@ public final class Fetching implements AutoCloseable {
         this.namespaces = namespaces;
         this.quotas = quotas;
         this.config = config;
-        this.tailWorkers = pool(config.tailThreads(), threadName + "-tail");
-        this.diskWorkers = pool(config.diskThreads(), threadName + "-disk");
+        this.tailWorkers = Executors.newFixedThreadPool(config.tailThreads(), DaemonThreads.numbered(threadName + "-tail"));
+        this.diskWorkers = Executors.newFixedThreadPool(config.diskThreads(), DaemonThreads.numbered(threadName + "-disk"));
         this.rooms =
                 ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(config.answerBytesMax() + ROOM_SLACK_BYTES));
         this.pace = new CatchUpPace(
@@ -95,25 +95,16 @@ public final class Fetching implements AutoCloseable {
         });
     }
 
-    private static ExecutorService pool(int threads, String name) {
-        AtomicInteger number = new AtomicInteger();
-        return Executors.newFixedThreadPool(threads, task -> {
-            Thread thread = new Thread(task, name + "-" + number.incrementAndGet());
-            thread.setDaemon(true);
-            return thread;
-        });
-    }
+
 
     /** Returns the listener that must be notified of new messages. */
     public QueueListener listener() {
         return waiting;
     }
 
-    ServerCallHandler<FetchRequest, FetchAnswer> handler() {
-        return this::open;
-    }
 
-    private ServerCall.Listener<FetchRequest> open(ServerCall<FetchRequest, FetchAnswer> call, Metadata headers) {
+
+    ServerCall.Listener<FetchRequest> open(ServerCall<FetchRequest, FetchAnswer> call, Metadata headers) {
         FetchStream stream = new FetchStream(this, call, caller(call, headers));
         streams.add(stream);
         stream.begin();
@@ -122,7 +113,7 @@ public final class Fetching implements AutoCloseable {
 
     /** Returns the caller of a new stream. */
     StreamCaller caller(ServerCall<?, ?> call, Metadata headers) {
-        return StreamCaller.of(call, headers, identities, namespaces);
+        return new StreamCaller(ClientHeaders.of(headers), identities, namespaces, ClientConnection.of(call));
     }
 
     /** Ends all streams. Their clients open new ones, possibly at another replica. */
@@ -220,13 +211,12 @@ public final class Fetching implements AutoCloseable {
         return (int) Math.max(READY_BYTES_MIN, Math.min(config.readyBytes(), part));
     }
 
-    void tookUnderWay(long bytes) {
+    /** Adds to the size of the unread responses; a negative value subtracts. */
+void addUnread(long bytes) {
         underWayBytes.addAndGet(bytes);
     }
 
-    void gaveBackUnderWay(long bytes) {
-        underWayBytes.addAndGet(-bytes);
-    }
+
 
     @Override
     public void close() {

@@ -4,7 +4,7 @@ package io.argosy.broker.protocol.stream;
 @FunctionalInterface
 public interface ProduceMeter {
 
-    ProduceMeter NONE = (code, tookNanos) -> {};
+    
 
     /** @param code the numeric value of an apache.rocketmq.v2.Code */
     void answered(int code, long tookNanos);

@@ -5,13 +5,16 @@ import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.PendingRequest;
+import io.argosy.broker.leader.Leading;
 import io.argosy.broker.leader.core.Leadership.View;
 import io.argosy.broker.leader.core.Steps;
 import io.argosy.broker.leader.core.Timers;
 import io.argosy.broker.leader.quota.Direction;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.leader.quota.UserQuota.UsedUp;
+import io.argosy.broker.leader.quota.UserQuotas;
 import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ProduceOutcome;
 import io.argosy.proto.v1.ProduceResponse;
 import io.argosy.proto.v2.Code;
@@ -49,6 +52,8 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
     private final String chargedUser;
 
     private final BulkService service;
+private final Leading leading;
+private final UserQuotas quotas;
     private final Steps steps = new Steps(this, this::nextStep);
 
     // Guarded by this. Network threads, the applier and timers all use the stream, and a gRPC call is not thread-safe.
@@ -86,11 +91,13 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         }
     }
 
-    ProduceStream(ServerCall<BatchIn, ProduceResponse> call, StreamCaller caller, BulkService service) {
+    ProduceStream(ServerCall<BatchIn, ProduceResponse> call, StreamCaller caller, BulkService service, Leading leading, UserQuotas quotas) {
         this.call = call;
         this.caller = caller;
         this.chargedUser = caller.identity().user();
         this.service = service;
+this.leading = leading;
+this.quotas = quotas;
     }
 
     synchronized void open() {
@@ -103,7 +110,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         int sizeBytes = in.bytes().length;
         caller.connection().enableLargeFramesFor(chargedUser, sizeBytes);
         Request request =
-                new Request(in, caller.fullName(in.topic()), service.timers().nanoTime(), ProduceResponse.newBuilder());
+                new Request(in, caller.fullName(in.topic()), leading.timers().nanoTime(), ProduceResponse.newBuilder());
         synchronized (this) {
             if (ended) {
                 return;
@@ -123,7 +130,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
             requestsUnderWay++;
             waiting.add(request);
             waitingBytes += sizeBytes;
-            if (bytesUnderWay < service.limits().streamBytesMax()) {
+            if (bytesUnderWay < ProduceLimits.DEFAULT.streamBytesMax()) {
                 call.request(1);
             } else {
                 paused = true;
@@ -152,14 +159,14 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
             stopHolding();
             return Optional.empty();
         }
-        View view = service.leadership().view();
-        long nowNanos = service.timers().nanoTime();
-        long holdNanos = holdEndNanos(first) - nowNanos;
+        View view = leading.leadership().view();
+        long nowNanos = leading.timers().nanoTime();
+        long holdNanos = first.arrivalNanos + ProduceLimits.DEFAULT.holdMax().toNanos() - nowNanos;
         if (!view.self() && view.leader().isEmpty() && holdNanos > 0) {
             hold(holdNanos);
             return Optional.empty();
         }
-        Optional<UserQuota> quota = view.self() ? service.quotas().of(caller) : Optional.empty();
+        Optional<UserQuota> quota = view.self() ? quotas.of(caller) : Optional.empty();
         if (quota.isPresent()) {
             return withinQuota(quota.get(), first, holdNanos, nowNanos);
         }
@@ -213,13 +220,11 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
 
     private void hold(long nanos) {
         if (holdTimer == null) {
-            holdTimer = service.timers().schedule(nanos, this::holdOver);
+            holdTimer = leading.timers().schedule(nanos, this::holdOver);
         }
     }
 
-    private long holdEndNanos(Request request) {
-        return request.arrivalNanos + service.limits().holdMax().toNanos();
-    }
+
 
     private void holdOver() {
         synchronized (this) {
@@ -235,8 +240,8 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         }
     }
 
-    private void take(Request request, boolean leading) {
-        if (!leading) {
+    private void take(Request request, boolean isLeader) {
+if (!isLeader) {
             endAll(request, PendingRequest::notLeader);
             return;
         }
@@ -246,7 +251,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
             return;
         }
         int count = request.in.batches().size();
-        BatchPublisher.Writer publishing = service.publish().begin(caller, request.topic, count);
+        BatchPublisher.Writer publishing = leading.batchPublisher().begin(caller, request.topic, count);
         for (int ordinal = 0; ordinal < count; ordinal++) {
             publish(request, ordinal, publishing);
         }
@@ -283,7 +288,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         BatchCompletion completion = new BatchCompletion(request, ordinal);
         Place batch = completion.batch;
         long by = completion.producerId();
-        if (by != 0 && !isKnown(by) && service.owners().isOfAnother(by, user())) {
+        if (by != 0 && by != producer && service.owners().isOfAnother(by, user())) {
             completion.reject(
                     ErrorCode.FORBIDDEN,
                     "the batch has a producer ID that belongs to another user: close this producer and create a new one");
@@ -303,9 +308,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         }
     }
 
-    private boolean isKnown(long by) {
-        return producer == by;
-    }
+
 
     private String user() {
         return caller.identity().user();
@@ -345,7 +348,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
                 return;
             }
             call.sendMessage(request.outcomes.build());
-            if (paused && bytesUnderWay < service.limits().streamBytesMax()) {
+            if (paused && bytesUnderWay < ProduceLimits.DEFAULT.streamBytesMax()) {
                 paused = false;
                 call.request(1);
             }
@@ -374,17 +377,16 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         @Override
         public void complete(Long baseOffset) {
             long by = producerId();
-            if (by != 0 && !isKnown(by)) {
+            if (by != 0 && by != producer) {
                 note(by);
             }
-            answer(
-                    request,
-                    ProduceOutcome.newBuilder()
+            Optional<TopicView> topic = leading.state().topics().topic(request.topic);
+answer(request, ProduceOutcome.newBuilder()
                             .setCorrelation(request.in.correlation() + ordinal)
                             .setCode(Code.OK_VALUE)
                             .setBaseOffset(baseOffset)
                             .setTopicId(CompactBatch.stampedTopicId(request.in.bytes(), batch.at()))
-                            .setQueueCount(service.queueCount(request.topic))
+                            .setQueueCount(topic.map(TopicView::queueCount).orElse(0))
                             .build());
         }
 
@@ -430,7 +432,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
 
     private void add(Request request, ProduceOutcome outcome) {
         request.outcomes.addOutcomes(outcome);
-        service.meter().answered(outcome.getCode(), service.timers().nanoTime() - request.arrivalNanos);
+        service.meter().answered(outcome.getCode(), leading.timers().nanoTime() - request.arrivalNanos);
     }
 
     private void done(BatchIn in) {

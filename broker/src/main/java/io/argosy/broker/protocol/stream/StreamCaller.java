@@ -5,8 +5,6 @@ import io.argosy.server.listener.ClientConnection;
 import io.argosy.wire.access.Identity;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.ClientHeaders;
-import io.grpc.Metadata;
-import io.grpc.ServerCall;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -21,13 +19,7 @@ record StreamCaller(
         ClientConnection connection)
         implements Caller {
 
-    static StreamCaller of(
-            ServerCall<?, ?> stream,
-            Metadata metadata,
-            Function<ClientHeaders, Identity> identities,
-            Supplier<Namespaces> namespaces) {
-        return new StreamCaller(ClientHeaders.of(metadata), identities, namespaces, ClientConnection.of(stream));
-    }
+
 
     /** Returns the full name, with its namespace, of a topic or consumer group that the client names. */
     String fullName(String name) {
